@@ -6,13 +6,24 @@
   <module name="BeforeExecutionExclusionFileFilter">
     <property name="fileNamePattern" value="module-info\.java$"/>
   </module>
-  <module name="FileLength"><property name="max" value="600"/></module>
   <module name="LineLength"><property name="max" value="120"/></module>
   <module name="JavadocPackage"/>
   <module name="TreeWalker">
+    <!-- Counts statements and declarations, so comments do not count towards the limit. -->
+    <module name="JavaNCSS">
+      <property name="fileMaximum" value="400"/>
+      <property name="classMaximum" value="400"/>
+      <property name="recordMaximum" value="400"/>
+      <property name="methodMaximum" value="70"/>
+    </module>
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="ParameterNumber"><property name="max" value="6"/></module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>
+    <!-- Methods need javadoc only in the API packages. -->
+    <module name="SuppressionXpathSingleFilter">
+      <property name="checks" value="MissingJavadocMethod"/>
+      <property name="files" value="^(?!.*[/\\]tidemark[/\\](log|log.io|broker|client|coordination(.\w+)?)[/\\]\w+\.java$)"/>
+    </module>
   </module>
 </module>
