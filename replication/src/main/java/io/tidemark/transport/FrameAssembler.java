@@ -49,6 +49,10 @@ final class FrameAssembler {
     void onBytes(DirectBuffer chunk, int index, int length) {
         final int limit = index + length;
         int at = index;
+        if (gathered > 0) {
+            // New bytes can arrive after the sink resumed and before resume() is called: kept frames go first.
+            resume();
+        }
         if (gathered > 0 && sink.takesFrames()) {
             at = completeGathered(chunk, at, limit);
         }
