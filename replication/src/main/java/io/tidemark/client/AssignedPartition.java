@@ -35,7 +35,7 @@ final class AssignedPartition {
     private long position = BEGINNING;
 
     // The client's thread.
-    private final LeaderRoute fetchRoute = new LeaderRoute();
+    private final LeaderRoute fetchRoute = LeaderRoute.forReads();
     private int fetchGeneration;
     private long fetchOffset = BEGINNING;
     private boolean fetchInFlight;

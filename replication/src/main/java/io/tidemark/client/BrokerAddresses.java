@@ -13,10 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
-/** Turns what a client is told to connect to into addresses of brokers. */
-final class BrokerAddresses {
-    private BrokerAddresses() {}
-
+/**
+ * The brokers that a client connects to first.
+ *
+ * @param addresses one or more
+ * @param clusterId that they must belong to; empty to take that of the first broker that replies
+ */
+record BrokerAddresses(List<HostPort> addresses, String clusterId) {
     /**
      * Addresses of brokers.
      *
@@ -26,13 +29,13 @@ final class BrokerAddresses {
      * @throws IllegalArgumentException if the target is neither
      * @throws BrokersUnreachableException if the coordination service does not answer or knows no broker
      */
-    static List<HostPort> of(String target, ClientConfig config) {
+    static BrokerAddresses of(String target, ClientConfig config) {
         return target.contains("://") || target.startsWith("local:")
                 ? registered(target, config)
-                : HostPort.parse(target);
+                : new BrokerAddresses(HostPort.parse(target), "");
     }
 
-    private static List<HostPort> registered(String uri, ClientConfig config) {
+    private static BrokerAddresses registered(String uri, ClientConfig config) {
         final CoordinationConfig times = config.coordinationSecurity()
                 .applyTo(CoordinationConfig.builder()
                         .operationTimeout(config.connectTimeout())
@@ -40,6 +43,7 @@ final class BrokerAddresses {
                         .clientName("tidemark-client"))
                 .build();
         final List<HostPort> addresses = new ArrayList<>();
+        final String clusterId;
         try (Coordination coordination = Coordinations.open(uri, times)) {
             for (Entry entry : coordination
                     .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
@@ -50,6 +54,12 @@ final class BrokerAddresses {
                         MetadataJson.decodeBroker(entry.key().toString(), entry.value());
                 addresses.add(new HostPort(broker.host(), broker.port()));
             }
+            clusterId = coordination
+                    .get(MetadataKeys.CLUSTER_ID, ReadMode.LINEARIZABLE)
+                    .toCompletableFuture()
+                    .get()
+                    .map(Entry::valueText)
+                    .orElse("");
         } catch (ExecutionException e) {
             throw unreachable(uri, config, String.valueOf(e.getCause()));
         } catch (CoordinationException e) {
@@ -61,7 +71,7 @@ final class BrokerAddresses {
         if (addresses.isEmpty()) {
             throw unreachable(uri, config, "no broker is registered");
         }
-        return addresses;
+        return new BrokerAddresses(addresses, clusterId);
     }
 
     private static BrokersUnreachableException unreachable(String uri, ClientConfig config, String cause) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>event</th><th>to</th></tr>
  * <tr><td>IDLE</td><td>wanted, and the pause is over</td><td>CONNECTING</td></tr>
- * <tr><td>CONNECTING</td><td>HelloReply without error</td><td>READY</td></tr>
+ * <tr><td>CONNECTING</td><td>HelloReply of the right cluster, without error</td><td>READY</td></tr>
  * <tr><td>CONNECTING, READY</td><td>closed, refused, or a bad reply</td><td>IDLE; all requests are lost</td></tr>
  * </table>
  */
@@ -47,6 +47,7 @@ final class BrokerLink implements ConnectionHandler {
     private final int lane;
     private final Transport transport;
     private final long connectTimeoutNs;
+    private final ClusterBinding cluster;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Long2ObjectHashMap<Waiting> waiting = new Long2ObjectHashMap<>();
@@ -67,8 +68,10 @@ final class BrokerLink implements ConnectionHandler {
      * @param lane of it, said in the Hello
      * @param transport of the client
      * @param connectTimeoutNs longest time for connecting and the greeting together
+     * @param cluster that the broker must belong to
      */
-    BrokerLink(HostPort address, int lane, Transport transport, long connectTimeoutNs) {
+    BrokerLink(HostPort address, int lane, Transport transport, long connectTimeoutNs, ClusterBinding cluster) {
+        this.cluster = cluster;
         this.address = address;
         this.lane = lane;
         this.transport = transport;
@@ -125,6 +128,19 @@ final class BrokerLink implements ConnectionHandler {
      */
     boolean isReady() {
         return state == State.READY;
+    }
+
+    /** Whether the last attempt to connect, or the last connection, failed. */
+    boolean hasFailed() {
+        return paused;
+    }
+
+    int lane() {
+        return lane;
+    }
+
+    int requestsInFlight() {
+        return waiting.size();
     }
 
     /**
@@ -251,7 +267,7 @@ final class BrokerLink implements ConnectionHandler {
                 .brokerId(-1)
                 .incarnation(-1)
                 .controllerEpoch(-1)
-                .clusterId("");
+                .clusterId(cluster.clusterId());
         opened.send(writer.buffer(), 0, writer.length());
         opened.flush();
     }
@@ -283,9 +299,14 @@ final class BrokerLink implements ConnectionHandler {
         }
         final HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
-        reply.skipClusterId();
-        if (code != ErrorCode.NONE) {
+        // The broker's own check is not enough: a fenced broker accepts every client.
+        final String rejection = cluster.check(address, reply.clusterId());
+        if (code != ErrorCode.NONE && (code != ErrorCode.WRONG_CLUSTER || rejection == null)) {
             drop(code + " (" + code.text() + "): " + reply.message());
+            return;
+        }
+        if (rejection != null) {
+            drop(rejection);
             return;
         }
         state = State.READY;

@@ -9,13 +9,25 @@ import org.jspecify.annotations.Nullable;
 
 /** All links of a client, by address and lane. Owned by the client's thread. */
 final class BrokerLinks {
+    /**
+     * Requests in flight at which a connection takes no more reads. Far below the 8,192 at which a broker stops reading
+     * a connection, so that waiting reads never hold up other requests.
+     */
+    private static final int READS_PER_LINK_MAX = 2048;
+
+    /** How long a bootstrap address may stay silent before the later ones are tried too. */
+    private static final long BOOTSTRAP_DELAY_NS = 500_000_000L;
+
     private final Map<Target, BrokerLink> links = new LinkedHashMap<>();
     private final List<HostPort> bootstrap;
     private final Transport transport;
     private final long connectTimeoutNs;
+    private final ClusterBinding cluster;
+    private boolean bootstrapStarted;
+    private long tryAllAtNs;
     private int turn;
 
-    private record Target(HostPort address, int lane) {}
+    private record Target(HostPort address, int lane, int index) {}
 
     /**
      * Links to nowhere yet.
@@ -23,8 +35,10 @@ final class BrokerLinks {
      * @param bootstrap addresses that the client was given
      * @param transport of the client
      * @param connectTimeoutNs longest time for connecting and the greeting together
+     * @param cluster that the brokers must belong to
      */
-    BrokerLinks(List<HostPort> bootstrap, Transport transport, long connectTimeoutNs) {
+    BrokerLinks(List<HostPort> bootstrap, Transport transport, long connectTimeoutNs, ClusterBinding cluster) {
+        this.cluster = cluster;
         this.bootstrap = bootstrap;
         this.transport = transport;
         this.connectTimeoutNs = connectTimeoutNs;
@@ -48,8 +62,26 @@ final class BrokerLinks {
      * @return made if there was none
      */
     BrokerLink link(HostPort address, int lane) {
+        return link(address, lane, 0);
+    }
+
+    private BrokerLink link(HostPort address, int lane, int index) {
         return links.computeIfAbsent(
-                new Target(address, lane), missing -> new BrokerLink(address, lane, transport, connectTimeoutNs));
+                new Target(address, lane, index),
+                missing -> new BrokerLink(address, lane, transport, connectTimeoutNs, cluster));
+    }
+
+    /** The given link if it has room for a read that may wait at the broker, or else another to the same lane. */
+    BrokerLink withRoomForRead(BrokerLink first) {
+        BrokerLink link = first;
+        for (int index = 1; link.requestsInFlight() >= READS_PER_LINK_MAX; index++) {
+            link = link(first.address(), first.lane(), index);
+        }
+        return link;
+    }
+
+    ClusterBinding cluster() {
+        return cluster;
     }
 
     /**
@@ -62,6 +94,10 @@ final class BrokerLinks {
      */
     @Nullable
     BrokerLink any(ClusterView view, long nowNs) {
+        if (cluster.clusterId().isEmpty()) {
+            connectInOrder(nowNs);
+            return null;
+        }
         final List<HostPort> candidates = new ArrayList<>(view.addresses());
         for (HostPort address : bootstrap) {
             if (!candidates.contains(address)) {
@@ -77,6 +113,21 @@ final class BrokerLinks {
             }
         }
         return ready;
+    }
+
+    /** If the bootstrap list mixes clusters, its order should select the cluster, not a race of handshakes. */
+    private void connectInOrder(long nowNs) {
+        if (!bootstrapStarted) {
+            bootstrapStarted = true;
+            tryAllAtNs = Deadlines.after(nowNs, Math.min(BOOTSTRAP_DELAY_NS, connectTimeoutNs / 4));
+        }
+        for (HostPort address : bootstrap) {
+            final BrokerLink link = link(address);
+            link.readyOrConnect(nowNs);
+            if (!link.hasFailed() && !Deadlines.passed(nowNs, tryAllAtNs)) {
+                return;
+            }
+        }
     }
 
     /** Writes what was sent. */

@@ -137,7 +137,10 @@ abstract class Call<T> implements ReplyHandler {
             return true;
         }
         if (Deadlines.passed(nowNs, deadlineNs)) {
-            fail(timedOut(lastCode, what + " failed in the time allowed: lastFailure=" + lastFailure));
+            fail(timedOut(
+                    lastCode,
+                    what + " failed in the time allowed: lastFailure=" + lastFailure
+                            + links.cluster().warning()));
             return true;
         }
         if (pausing) {

@@ -36,6 +36,9 @@ public interface Client extends AutoCloseable {
     /**
      * Finds a cluster and connects to it. Blocks until one broker has told about the cluster.
      *
+     * <p>The client stays bound to the cluster of the first listed address that replies. It sends no request to a
+     * broker of another cluster, and names such an address in its log and in the exceptions of calls that time out.
+     *
      * @param target addresses of brokers, {@code host:port} separated by commas, of which one that answers is enough;
      *     or the URI of the coordination service, from which the addresses are read once
      * @param config times

@@ -200,7 +200,8 @@ final class ClientAdmin implements Admin {
         }
         final ErrorCode code = reply.failures().getOrDefault(name, ErrorCode.UNKNOWN_TOPIC);
         throw code == ErrorCode.UNKNOWN_TOPIC
-                ? new UnknownTopicException("unknown topic: topic=" + name + "; check its name")
+                ? new UnknownTopicException("unknown topic: topic=" + name + "; check its name"
+                        + context.agent().cluster().warning())
                 : new TidemarkException(code, "cannot describe topic: topic=" + name + ", cause=" + code.text(), null);
     }
 

@@ -82,6 +82,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final ClientConfig config;
     private final TransportFactory transports;
     private final Clocks clocks;
+    private final ClusterBinding cluster = new ClusterBinding();
     private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final List<ClientProducer> producers = new ArrayList<>();
     private final List<ClientConsumer> consumers = new ArrayList<>();
@@ -119,6 +120,10 @@ final class ClientAgent implements Agent, IdleStrategy {
         return started;
     }
 
+    ClusterBinding cluster() {
+        return cluster;
+    }
+
     @Override
     public String roleName() {
         return "tidemark-client";
@@ -129,7 +134,8 @@ final class ClientAgent implements Agent, IdleStrategy {
         thread = Thread.currentThread();
         final Transport opened = transports.open(roleName());
         transport = opened;
-        final BrokerLinks links = new BrokerLinks(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()));
+        final BrokerLinks links =
+                new BrokerLinks(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()), cluster);
         deadlinesAtNs = clocks.nanoClock().nanoTime();
         final Context made = new Context(
                 this, links, new Metadata(), new Calls(links), Deadlines.durationNs(config.requestTimeout()), clocks);
@@ -170,7 +176,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             work += consumers.get(i).fetcher().tick(nowNs);
             idleNs = Math.min(idleNs, consumers.get(i).fetcher().idleNs());
         }
-        topicWaits.removeIf(wait -> wait.tick(current.metadata, nowNs));
+        topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
         current.calls.tick(current.metadata.view(), nowNs);
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);

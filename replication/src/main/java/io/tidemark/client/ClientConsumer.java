@@ -140,7 +140,8 @@ final class ClientConsumer implements Consumer {
                 throw new TidemarkException(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "the start of a partition is not known in time: topic=" + partition.topic() + ", partition="
-                                + partition.partition() + "; check that its leader is running",
+                                + partition.partition() + "; check that its leader is running"
+                                + agent.cluster().warning(),
                         null);
             }
         }

@@ -236,7 +236,8 @@ final class ClientProducer implements Producer {
         checkOpen();
         throw new BackPressureException("no memory for a record in time: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
-                + config.blockTimeout() + "; send more slowly, or raise bufferBytes");
+                + config.blockTimeout() + "; send more slowly, or raise bufferBytes"
+                + agent.cluster().warning());
     }
 
     private void checkOpen() {

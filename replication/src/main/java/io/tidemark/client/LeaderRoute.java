@@ -8,13 +8,25 @@ import org.jspecify.annotations.Nullable;
  * by the client's thread.
  */
 final class LeaderRoute {
+    private final boolean forReads;
     private @Nullable ClusterView seen;
     private @Nullable BrokerLink link;
     private @Nullable UUID topicId;
     private int leaderEpoch = -1;
 
-    /** A route to nowhere. */
-    LeaderRoute() {}
+    private LeaderRoute(boolean forReads) {
+        this.forReads = forReads;
+    }
+
+    /** A route that always uses the same connection to a leader, which keeps batches in order. */
+    static LeaderRoute forWrites() {
+        return new LeaderRoute(false);
+    }
+
+    /** A route that uses another connection to the leader when many requests wait on the first. */
+    static LeaderRoute forReads() {
+        return new LeaderRoute(true);
+    }
 
     /**
      * Looks the leader up.
@@ -40,7 +52,7 @@ final class LeaderRoute {
                 link = address == null ? null : links.link(address, lane);
             }
         }
-        return link;
+        return forReads && link != null ? links.withRoomForRead(link) : link;
     }
 
     /**

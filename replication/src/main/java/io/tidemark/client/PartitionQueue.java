@@ -47,7 +47,7 @@ final class PartitionQueue {
 
     // The client's thread only, but for completedCount, which it publishes.
     private final ArrayDeque<ProducerBatch> window = new ArrayDeque<>(WINDOW_MAX);
-    private final LeaderRoute route = new LeaderRoute();
+    private final LeaderRoute route = LeaderRoute.forWrites();
     private long sequenceTerm = -1;
     private int nextSequence;
     private volatile long completedCount;

@@ -264,7 +264,8 @@ final class Sender {
         final boolean open = batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", deliveryTimeout=" + config.deliveryTimeout() + ", lastFailure="
-                + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure());
+                + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
+                + links.cluster().warning();
         if (!open && metadata.isGone(queue.topic())) {
             batch.fail(new UnknownTopicException("not stored, the topic is not there any more: " + where));
         } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {

@@ -21,7 +21,7 @@ final class TidemarkClient implements Client {
     /**
      * Starts a client and waits until a broker has told about the cluster.
      *
-     * @param addresses of brokers
+     * @param brokers to connect to
      * @param config times
      * @param transports opens the network
      * @param clocks time
@@ -29,8 +29,10 @@ final class TidemarkClient implements Client {
      * @throws BrokersUnreachableException if none did in time
      */
     static TidemarkClient connect(
-            List<HostPort> addresses, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
+            BrokerAddresses brokers, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
+        final List<HostPort> addresses = brokers.addresses();
         final ClientAgent agent = new ClientAgent(addresses, config, transports, clocks);
+        agent.cluster().bind(brokers.clusterId());
         final ClientThread thread = ClientThread.start(agent);
         boolean connected = false;
         try {
@@ -63,7 +65,8 @@ final class TidemarkClient implements Client {
             final String failures = agent.inspect(() -> context.links().failures());
             throw new BrokersUnreachableException("no broker answered: addresses=" + addresses + ", connectTimeoutMs="
                     + config.connectTimeout().toMillis() + ", failures=[" + failures
-                    + "]; check that brokers are running there");
+                    + "]; check that brokers are running there"
+                    + agent.cluster().warning());
         }
     }
 

@@ -41,10 +41,11 @@ final class TopicWait {
      * Looks.
      *
      * @param metadata of the client
+     * @param cluster of the client
      * @param nowNs now
      * @return true when it has ended
      */
-    boolean tick(Metadata metadata, long nowNs) {
+    boolean tick(Metadata metadata, ClusterBinding cluster, long nowNs) {
         final TopicDescription known = metadata.view().topic(topic);
         if (known != null) {
             result.complete(known);
@@ -55,13 +56,14 @@ final class TopicWait {
         if (misses > 0 && (over || nowNs - sinceNs >= PATIENCE_NS)) {
             metadata.remove(topic);
             result.completeExceptionally(new UnknownTopicException("unknown topic: topic=" + topic + ", timesAsked="
-                    + misses + "; create it first, or check its name"));
+                    + misses + "; create it first, or check its name" + cluster.warning()));
             return true;
         }
         if (over) {
             result.completeExceptionally(new TidemarkException(
                     ErrorCode.REQUEST_TIMED_OUT,
-                    "no broker told about the topic in time: topic=" + topic + "; check that brokers are running",
+                    "no broker told about the topic in time: topic=" + topic + "; check that brokers are running"
+                            + cluster.warning(),
                     null));
             return true;
         }

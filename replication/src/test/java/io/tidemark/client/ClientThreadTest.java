@@ -29,7 +29,7 @@ class ClientThreadTest {
     ClientThreadTest() {
         cluster.createTopic("t", 1);
         client = TidemarkClient.connect(
-                HostPort.parse(cluster.addresses()),
+                new BrokerAddresses(HostPort.parse(cluster.addresses()), ""),
                 ClientConfig.builder().build(),
                 NettyTransport.factory(),
                 new ClientAgent.Clocks(this::nanoTime, SystemEpochClock.INSTANCE));

@@ -81,6 +81,7 @@ final class FakeCluster implements AutoCloseable {
     private volatile boolean stopped;
     Script script = (broker, partition, bytes) -> Act.SERVE;
     ErrorCode refusal = ErrorCode.NOT_LEADER;
+    String clusterId = "fake";
     int controller = 1;
     int leaving = 2;
     ErrorCode adminAnswer = ErrorCode.NONE;
@@ -256,7 +257,7 @@ final class FakeCluster implements AutoCloseable {
                             .code((short) 0)
                             .brokerId(broker)
                             .incarnation(1)
-                            .clusterId("fake")
+                            .clusterId(clusterId)
                             .message("");
                     connection.send(writer.buffer(), 0, writer.length());
                 }
@@ -341,7 +342,7 @@ final class FakeCluster implements AutoCloseable {
                 group.settingsCount(0);
                 group.name(name);
             }
-            reply.clusterId("fake");
+            reply.clusterId(clusterId);
             connection.send(writer.buffer(), 0, writer.length());
         }
 
