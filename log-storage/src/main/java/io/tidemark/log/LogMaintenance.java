@@ -74,6 +74,12 @@ final class LogMaintenance {
         state.fail("maintenance failed", cause);
     }
 
+    /** Writes the cause of the log's failure to the platform logger. */
+    void reportFailure() {
+        System.getLogger(Log.class.getName())
+                .log(System.Logger.Level.ERROR, "log failed: directory=" + state.folder.directory(), state.failure);
+    }
+
     /**
      * What is to be checked again from time to time.
      *

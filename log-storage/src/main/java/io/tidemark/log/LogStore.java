@@ -130,6 +130,9 @@ public final class LogStore implements AutoCloseable {
             return store;
         } catch (final IOException | StorageException e) {
             throw StoreLock.giveBack(lock, dir, e);
+        } catch (final RuntimeException | Error e) {
+            StoreLock.release(lock, e);
+            throw e;
         }
     }
 

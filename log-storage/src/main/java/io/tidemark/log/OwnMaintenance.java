@@ -58,7 +58,7 @@ final class OwnMaintenance {
             }
             log.own(own);
             return log;
-        } catch (final RuntimeException e) {
+        } catch (final RuntimeException | Error e) {
             try {
                 store.close();
             } catch (final StorageException suppressed) {
@@ -78,12 +78,18 @@ final class OwnMaintenance {
 
     private void run(Log log) {
         final IdleStrategy idle = new BackoffIdleStrategy(0, 0, PARK_MIN_NS, PARK_MAX_NS);
+        boolean isReported = false;
         while (!isStopped) {
             int work = 0;
             try {
                 work = maintain();
             } catch (final RuntimeException | Error e) {
                 log.maintenance().fail(e);
+            }
+            if (!isReported && log.isFailed()) {
+                // The host may never append again, which is the only other way to learn the cause.
+                isReported = true;
+                log.maintenance().reportFailure();
             }
             // Taken, since nobody sleeps who is interrupted.
             final boolean unused = Thread.interrupted();

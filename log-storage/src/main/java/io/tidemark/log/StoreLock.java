@@ -43,12 +43,17 @@ final class StoreLock {
      */
     static StorageException giveBack(Closeable lock, Path directory, Exception cause) {
         final StorageException error = cause instanceof StorageException known ? known : notOpened(directory, cause);
+        release(lock, error);
+        return error;
+    }
+
+    /** Releases the lock after a failed open, without hiding that failure. */
+    static void release(Closeable lock, Throwable failure) {
         try {
             lock.close();
         } catch (final IOException e) {
-            error.addSuppressed(e);
+            failure.addSuppressed(e);
         }
-        return error;
     }
 
     private static StorageException notOpened(Path directory, Exception cause) {

@@ -8,8 +8,11 @@ import java.util.List;
 
 /** One duty cycle of a store's maintenance, log by log and for the folder as a whole. The maintenance thread. */
 final class StoreMaintenance {
+    private static final long WARNING_INTERVAL_MS = 60_000;
+
     private final Parts parts;
     private final Path directory;
+    private long nextWarningMs = Long.MIN_VALUE;
 
     /**
      * What a cycle goes through.
@@ -80,7 +83,19 @@ final class StoreMaintenance {
             // None of it is needed for what was promised. The ledger remembers that this run may not end as a clean
             // one.
             parts.ledger.spoil();
+            warn(e, nowMs);
         }
         return work + parts.removal.run() + parts.scrubber.run(logs, nowMs);
+    }
+
+    private void warn(IOException cause, long nowMs) {
+        if (nowMs >= nextWarningMs) {
+            nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+            System.getLogger(LogStore.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "cannot write a checkpoint or delete old segments: directory=" + directory + ", cause="
+                                    + cause + "; check the disk");
+        }
     }
 }

@@ -47,6 +47,10 @@ final class StoreRecovery {
             final Runnable task = () -> {
                 try {
                     recover(partition);
+                } catch (final RuntimeException | Error e) {
+                    // The caller's executor might drop it in a future that is never read.
+                    System.getLogger(LogStore.class.getName())
+                            .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
                 } finally {
                     left.countDown();
                 }
@@ -77,29 +81,30 @@ final class StoreRecovery {
     }
 
     private void recover(TopicPartition partition) {
+        final Log log;
         try {
             final UUID topicId = store.topicIdOf(partition)
                     .orElseThrow(() -> new StorageException("folder of a log states no topic id: log=" + partition
                             + "; restore its partition.metadata, or move the folder away"));
-            final Log log = store.openLog(partition, topicId, config);
+            log = store.openLog(partition, topicId, config);
             log.close();
-            synchronized (this) {
-                listener.recovered(partition, log.recoveryReport(), log.logEndOffset(), ++done, total);
-            }
         } catch (final StorageException e) {
-            synchronized (this) {
-                failed++;
-                listener.failed(partition, e, ++done, total);
-            }
-        } catch (final InternalError | IllegalStateException e) {
-            synchronized (this) {
-                failed++;
-                listener.failed(
-                        partition,
-                        new StorageException("log cannot be recovered: log=" + partition + "; check the disk", e),
-                        ++done,
-                        total);
-            }
+            reportFailed(partition, e);
+            return;
+        } catch (final RuntimeException | Error e) {
+            reportFailed(
+                    partition,
+                    new StorageException(
+                            "log cannot be recovered: log=" + partition + ", cause=" + e + "; check the disk", e));
+            return;
         }
+        synchronized (this) {
+            listener.recovered(partition, log.recoveryReport(), log.logEndOffset(), ++done, total);
+        }
+    }
+
+    private synchronized void reportFailed(TopicPartition partition, StorageException cause) {
+        failed++;
+        listener.failed(partition, cause, ++done, total);
     }
 }

@@ -4,6 +4,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -15,12 +16,17 @@ import org.agrona.IoUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file by a channel. Java closes a channel for everybody when one thread that uses it is interrupted; a host that
- * cancels a task would end a log by that. So an interrupt is kept from the channel while it is used, and if one comes
- * in the middle of a call, the file is opened again and the call goes on. Only a force is not repeated then: whether it
- * failed is not known, and a later one would not say so (D-05). Any thread.
+ * A file whose operations complete despite interrupts and keep the caller's interrupt flag. Thread-safe.
+ *
+ * <p>The JDK closes a {@link FileChannel} when a thread that uses it is interrupted. The file is then reopened and the
+ * operation repeated. That is not enough for an fsync: the interrupt hides its result, and a descriptor opened later
+ * would not report the same error again (D-05). An fsync is therefore repeated on a second, uninterruptible descriptor
+ * that was opened before it began; Linux reports a write error to every descriptor that was open at the time.
  */
 final class ChannelHandle implements FileHandle {
+    /** After this many fsyncs the second descriptor stays open. Files that are rarely flushed keep only one. */
+    private static final int FSYNCS_TO_KEEP_CHANNEL = 4;
+
     private final Path path;
     private final OpenMode mode;
     private final @Nullable Object fileKey;
@@ -30,6 +36,8 @@ final class ChannelHandle implements FileHandle {
     private final WholeTransfer.Call writing = this::writeSome;
     private volatile FileChannel channel;
     private volatile boolean closed;
+    private volatile @Nullable AsynchronousFileChannel fsyncChannel;
+    private int fsyncs;
 
     /**
      * Takes over a channel.
@@ -166,20 +174,59 @@ final class ChannelHandle implements FileHandle {
 
     @Override
     public void force() throws IOException {
-        boolean isInterrupted = Thread.interrupted();
-        final FileChannel current = channel;
+        final AsynchronousFileChannel kept = fsyncChannel;
+        if (kept != null) {
+            kept.force(false);
+            return;
+        }
+        final AsynchronousFileChannel second = openFsyncChannel();
+        final boolean isInterrupted = Thread.interrupted();
         try {
+            final FileChannel current = channel;
             if (!current.isOpen()) {
                 reopen(current, new ClosedChannelException());
             }
+            // Only this descriptor is sure to report errors from before the second one was opened.
             channel.force(false);
         } catch (final ClosedChannelException e) {
-            isInterrupted |= Thread.interrupted();
-            reopen(current, e);
-            throw new IOException(
-                    "interrupted while forcing, so that nobody knows what is on the disk: file=" + path, e);
+            if (closed) {
+                throw e;
+            }
+            if (second == null) {
+                throw new IOException("fsync interrupted; recent writes may not be durable: file=" + path, e);
+            }
+            second.force(false);
         } finally {
             restore(isInterrupted);
+            if (second != null) {
+                keepOrClose(second);
+            }
+        }
+    }
+
+    /** Returns null if the file was moved or no descriptor is left; neither prevents an undisturbed fsync. */
+    private @Nullable AsynchronousFileChannel openFsyncChannel() throws IOException {
+        AsynchronousFileChannel opened = null;
+        boolean isSameFile;
+        try {
+            opened = AsynchronousFileChannel.open(
+                    path, mode == OpenMode.READ ? StandardOpenOption.READ : StandardOpenOption.WRITE);
+            isSameFile = fileKey != null && fileKey.equals(keyOf(path));
+        } catch (final IOException e) {
+            isSameFile = false;
+        }
+        if (opened != null && !isSameFile) {
+            opened.close();
+            return null;
+        }
+        return opened;
+    }
+
+    private synchronized void keepOrClose(AsynchronousFileChannel second) throws IOException {
+        if (++fsyncs == FSYNCS_TO_KEEP_CHANNEL && !closed) {
+            fsyncChannel = second;
+        } else {
+            second.close();
         }
     }
 
@@ -210,6 +257,9 @@ final class ChannelHandle implements FileHandle {
     @Override
     public synchronized void close() throws IOException {
         closed = true;
-        channel.close();
+        final AsynchronousFileChannel kept = fsyncChannel;
+        try (kept) {
+            channel.close();
+        }
     }
 }

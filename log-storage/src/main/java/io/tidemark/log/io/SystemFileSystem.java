@@ -3,9 +3,8 @@ package io.tidemark.log.io;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,29 +109,19 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, READ)) {
+        // Unlike a FileChannel, this channel ignores interrupts. Its force runs on the calling thread.
+        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
     @Override
     public Closeable lock(Path path) throws IOException {
-        final FileChannel channel =
-                FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-        try {
-            final FileLock lock = channel.tryLock();
-            if (lock != null) {
-                return channel;
-            }
-        } catch (final OverlappingFileLockException e) {
-            channel.close();
-            throw new LockHeldException("lock is held by another user in this JVM: file=" + path);
-        } catch (final IOException e) {
-            channel.close();
-            throw e;
+        final LockFile lock = LockFile.tryLock(path);
+        if (lock == null) {
+            throw new LockHeldException("lock is held by another process or another user in this JVM: file=" + path);
         }
-        channel.close();
-        throw new LockHeldException("lock is held by another process: file=" + path);
+        return lock;
     }
 
     @Override
