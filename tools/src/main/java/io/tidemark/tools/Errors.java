@@ -79,6 +79,9 @@ final class Errors implements IExecutionExceptionHandler, IParameterExceptionHan
     private void report(String text, Exception e) {
         terminal.out().flush();
         terminal.err().println(text);
+        for (Throwable suppressed : e.getSuppressed()) {
+            terminal.err().println("also: " + describe(suppressed));
+        }
         if (debug.getAsBoolean()) {
             e.printStackTrace(terminal.err());
         }

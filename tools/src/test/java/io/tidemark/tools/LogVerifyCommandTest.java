@@ -607,12 +607,14 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldRefuseAFolderInUse() {
+    void shouldRefuseAFolderInUse() throws IOException {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertEquals(3, store.existing().size());
             CommandRun run = verify(data);
             assertEquals(1, run.exitCode(), run.describe());
             assertTrue(run.err().contains("data folder is in use"), run.describe());
+            Object inode = Files.getAttribute(data.resolve(".lock"), "unix:ino");
+            assertTrue(Files.readString(Path.of("/proc/locks")).contains(":" + inode + " "), "the lock was released");
         }
     }
 

@@ -1,7 +1,9 @@
 package io.tidemark.tools.system;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,6 +14,7 @@ import java.util.concurrent.TimeoutException;
 /** A thread that does something beside the caller's. Its thread is a daemon, so that it never holds up our end. */
 public final class Worker implements AutoCloseable {
     private final ExecutorService executor;
+    private final List<Task<?>> tasks = new CopyOnWriteArrayList<>();
 
     private Worker(ExecutorService executor) {
         this.executor = executor;
@@ -39,6 +42,7 @@ public final class Worker implements AutoCloseable {
     public static final class Task<T> {
         private final FutureTask<T> future;
         private final ExecutorService executor;
+        private volatile boolean isFailureReported;
 
         private Task(FutureTask<T> future, ExecutorService executor) {
             this.future = future;
@@ -61,6 +65,7 @@ public final class Worker implements AutoCloseable {
             try {
                 return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
             } catch (ExecutionException e) {
+                isFailureReported = true;
                 if (e.getCause() instanceof CommandFailure failure) {
                     throw failure;
                 }
@@ -102,12 +107,26 @@ public final class Worker implements AutoCloseable {
      * @return the task, not begun
      */
     public <T> Task<T> prepare(Callable<T> action) {
-        return new Task<>(new FutureTask<>(action), executor);
+        Task<T> task = new Task<>(new FutureTask<>(action), executor);
+        tasks.add(task);
+        return task;
     }
 
-    /** Takes no more tasks; interrupts the one that runs. */
+    /**
+     * Takes no more tasks and interrupts the one that runs.
+     *
+     * @throws CommandFailure if a task had already failed and was not awaited
+     */
     @Override
     public void close() {
-        executor.shutdownNow();
+        try {
+            for (Task<?> task : tasks) {
+                if (task.hasFailed() && !task.isFailureReported) {
+                    task.await(Duration.ZERO);
+                }
+            }
+        } finally {
+            executor.shutdownNow();
+        }
     }
 }

@@ -1,14 +1,10 @@
 package io.tidemark.tools.verify;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -126,13 +122,10 @@ public final class FolderCheck {
 
     private static void requireUnused(Path file) throws IOException {
         if (Files.exists(file)) {
-            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-                    FileLock lock = channel.tryLock(0, Long.MAX_VALUE, true)) {
+            try (LockFile lock = LockFile.tryLock(file)) {
                 if (lock == null) {
                     throw new FolderInUseException(file);
                 }
-            } catch (OverlappingFileLockException heldByThisProcess) {
-                throw new FolderInUseException(file);
             }
         }
     }

@@ -1,0 +1,29 @@
+package io.tidemark.tools.system;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A task's failure is reported exactly once. */
+@Timeout(60)
+final class WorkerTest {
+    @Test
+    void shouldReportAtCloseAFailureThatWasNotAwaited() {
+        Worker worker = Worker.named("worker");
+        Worker.Task<String> task = worker.prepare(() -> {
+            throw new NoSuchMethodError("injected");
+        });
+        task.start();
+        Worker.Task<String> next = worker.prepare(() -> "done");
+        next.start();
+        assertEquals("done", next.await(Duration.ofMinutes(1)));
+        assertEquals(
+                "java.lang.NoSuchMethodError: injected",
+                assertThrows(CommandFailure.class, worker::close).getMessage());
+        assertDoesNotThrow(worker::close);
+    }
+}
