@@ -1,5 +1,6 @@
 package io.tidemark.coordination;
 
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.SerialExecutor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +56,7 @@ abstract class Campaign {
         public boolean cancel(boolean mayInterruptIfRunning) {
             boolean cancelled = super.cancel(mayInterruptIfRunning);
             if (cancelled) {
-                events.execute(Campaign.this::withdraw);
+                post(Campaign.this::withdraw);
             }
             return cancelled;
         }
@@ -85,8 +86,8 @@ abstract class Campaign {
      * @return the result
      */
     final CompletionStage<Leadership> start() {
-        events.execute(this::attempt);
-        ballot.session().terminated().thenAccept(state -> events.execute(this::sessionEnded));
+        post(this::attempt);
+        ballot.session().terminated().thenAccept(state -> post(this::sessionEnded));
         return elected;
     }
 
@@ -107,6 +108,19 @@ abstract class Campaign {
     /** Called once when a leadership that this campaign won is over while its session lives. */
     abstract void leadershipOver();
 
+    /** Queues an event. One that throws ends the campaign, which would otherwise wait forever for its next event. */
+    private void post(Runnable event) {
+        events.execute(() -> {
+            try {
+                event.run();
+            } catch (Throwable thrown) {
+                BackgroundFailures.report("the election for " + ballot.key(), thrown);
+                BackgroundFailures.run("ending a campaign", this::end);
+                elected.completeExceptionally(thrown);
+            }
+        });
+    }
+
     private void attempt() {
         if (ended || trying) {
             return;
@@ -119,7 +133,7 @@ abstract class Campaign {
         } catch (RuntimeException refused) {
             next = CompletableFuture.failedFuture(refused);
         }
-        next.whenComplete((outcome, failure) -> events.execute(() -> attempted(outcome, failure)));
+        next.whenComplete((outcome, failure) -> post(() -> attempted(outcome, failure)));
     }
 
     private void attempted(@Nullable Outcome outcome, @Nullable Throwable failure) {
@@ -164,7 +178,7 @@ abstract class Campaign {
     }
 
     private void attemptAfterPause() {
-        ballot.retryExecutor().execute(() -> events.execute(this::attempt));
+        ballot.retryExecutor().execute(() -> post(this::attempt));
     }
 
     private void lead(HeldLeadership.Prize prize) {
@@ -173,7 +187,7 @@ abstract class Campaign {
         leadership.begin();
         leadership.lost().thenRun(() -> {
             if (!ballot.session().state().isFinal()) {
-                leadershipOver();
+                BackgroundFailures.run("cleaning up after a leadership", this::leadershipOver);
             }
         });
         if (withdrawn || !elected.complete(leadership)) {
@@ -248,7 +262,7 @@ abstract class Campaign {
         @Override
         public void onSnapshot(Listing state) {
             if (state.find(key).isEmpty()) {
-                events.execute(() -> vanished(key));
+                post(() -> vanished(key));
             }
         }
 
@@ -257,7 +271,7 @@ abstract class Campaign {
             if (changes.stream()
                     .anyMatch(change ->
                             change instanceof Change.Deleted && change.key().equals(key))) {
-                events.execute(() -> vanished(key));
+                post(() -> vanished(key));
             }
         }
     }

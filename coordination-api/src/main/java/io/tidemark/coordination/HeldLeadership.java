@@ -1,5 +1,6 @@
 package io.tidemark.coordination;
 
+import io.tidemark.coordination.spi.BackgroundFailures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -99,7 +100,7 @@ final class HeldLeadership implements Leadership, WatchListener {
 
     private void end() {
         if (over.compareAndSet(false, true)) {
-            closeWatch();
+            BackgroundFailures.run("closing the watch of a leader", this::closeWatch);
             lost.complete(null);
         }
     }
@@ -127,13 +128,22 @@ final class HeldLeadership implements Leadership, WatchListener {
         if (over.get()) {
             return;
         }
-        coordination.get(prize.key(), ReadMode.LINEARIZABLE).whenComplete((entry, failure) -> {
-            if (failure == null) {
-                judge(Objects.requireNonNull(entry));
-            } else if (!session.state().isFinal()) {
-                retryExecutor.execute(this::verify);
-            }
-        });
+        runOrResign(() -> coordination
+                .get(prize.key(), ReadMode.LINEARIZABLE)
+                .whenComplete((entry, failure) -> runOrResign(() -> {
+                    if (failure == null) {
+                        judge(Objects.requireNonNull(entry));
+                    } else if (!session.state().isFinal()) {
+                        retryExecutor.execute(this::verify);
+                    }
+                })));
+    }
+
+    /** A leader that can no longer check its key must stop leading. */
+    private void runOrResign(Runnable step) {
+        if (!BackgroundFailures.run("checking the leader key " + prize.key(), step)) {
+            BackgroundFailures.run("resigning a leadership", this::resign);
+        }
     }
 
     private void judge(Optional<Entry> entry) {

@@ -1,5 +1,6 @@
 package io.tidemark.coordination;
 
+import io.tidemark.coordination.spi.BackgroundFailures;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ final class LateCandidate implements WatchListener {
         ballot.session().terminated().thenAccept(state -> {
             Watch open = watch.getAndSet(null);
             if (open != null) {
-                open.close();
+                BackgroundFailures.run("closing the watch of a candidate", open::close);
             }
         });
     }
@@ -55,7 +56,9 @@ final class LateCandidate implements WatchListener {
                 .run()
                 .whenComplete((gone, failure) -> {
                     if (failure != null && !ballot.session().state().isFinal()) {
-                        ballot.retryExecutor().execute(() -> remove(entry));
+                        BackgroundFailures.run(
+                                "removing the candidate " + candidate,
+                                () -> ballot.retryExecutor().execute(() -> remove(entry)));
                     }
                 });
     }

@@ -1,9 +1,8 @@
 package io.tidemark.coordination.local;
 
+import java.io.FileOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -11,12 +10,12 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** A folder on the machine's disk; the one class of this package that touches files. */
+/** A folder on the machine's disk. Avoids file channels that an interrupt would close. */
 final class DiskFolder implements StoreFolder {
     private static final String LOCK_FILE = "coordination.lock";
 
     private final Path folder;
-    private @Nullable FileChannel lockChannel;
+    private @Nullable LockFile lock;
 
     /**
      * Names a folder; nothing is touched yet.
@@ -41,22 +40,8 @@ final class DiskFolder implements StoreFolder {
                 forceFolder(parent);
             }
         }
-        FileChannel channel =
-                FileChannel.open(folder.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        boolean taken = false;
-        try {
-            taken = channel.tryLock() != null;
-        } catch (OverlappingFileLockException ownProcess) {
-            return false;
-        } finally {
-            if (!taken) {
-                channel.close();
-            }
-        }
-        if (taken) {
-            lockChannel = channel;
-        }
-        return taken;
+        lock = LockFile.tryLock(folder.resolve(LOCK_FILE));
+        return lock != null;
     }
 
     @Override
@@ -70,11 +55,7 @@ final class DiskFolder implements StoreFolder {
 
     @Override
     public Output create(String name) throws IOException {
-        return new DiskOutput(FileChannel.open(
-                folder.resolve(name),
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE));
+        return new DiskOutput(new FileOutputStream(folder.resolve(name).toFile()));
     }
 
     @Override
@@ -92,43 +73,40 @@ final class DiskFolder implements StoreFolder {
     }
 
     private static void forceFolder(Path which) throws IOException {
-        try (FileChannel channel = FileChannel.open(which, StandardOpenOption.READ)) {
+        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(which, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
     @Override
     public void close() throws IOException {
-        FileChannel channel = lockChannel;
-        lockChannel = null;
-        if (channel != null) {
+        LockFile held = lock;
+        lock = null;
+        if (held != null) {
             // The lock file stays: who removed it could remove the one that another process has just locked.
-            channel.close();
+            held.close();
         }
     }
 
     /**
      * A file on the disk.
      *
-     * @param channel its channel, at the end
+     * @param stream positioned at its end
      */
-    private record DiskOutput(FileChannel channel) implements Output {
+    private record DiskOutput(FileOutputStream stream) implements Output {
         @Override
         public void write(byte[] bytes) throws IOException {
-            ByteBuffer left = ByteBuffer.wrap(bytes);
-            while (left.hasRemaining()) {
-                channel.write(left);
-            }
+            stream.write(bytes);
         }
 
         @Override
         public void force() throws IOException {
-            channel.force(true);
+            stream.getFD().sync();
         }
 
         @Override
         public void close() throws IOException {
-            channel.close();
+            stream.close();
         }
     }
 }

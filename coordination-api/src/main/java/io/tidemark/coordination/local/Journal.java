@@ -54,13 +54,15 @@ final class Journal implements AutoCloseable {
         try {
             journal.begin();
             return journal;
-        } catch (CoordinationException refused) {
-            throw journal.givenUp(refused);
+        } catch (RuntimeException | Error failed) {
+            journal.closeAfter(failed);
+            throw failed;
         } catch (IOException failed) {
-            throw journal.givenUp(new CoordinationException(
+            journal.closeAfter(failed);
+            throw new CoordinationException(
                     "the folder of a local: store cannot be opened: folder=" + folder.path() + ", reason=" + failed
                             + "; check that it is a folder which this process may write, and has space",
-                    failed));
+                    failed);
         }
     }
 
@@ -77,13 +79,12 @@ final class Journal implements AutoCloseable {
         compact(recovered.revision(), recovered.entries().values());
     }
 
-    private CoordinationException givenUp(CoordinationException reason) {
+    private void closeAfter(Throwable reason) {
         try {
             close();
         } catch (IOException failed) {
             reason.addSuppressed(failed);
         }
-        return reason;
     }
 
     /**

@@ -2,7 +2,9 @@ package io.tidemark.coordination.local;
 
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.Uninterruptibly;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -36,7 +38,7 @@ final class JournalWriter implements AutoCloseable {
     private boolean closing;
     private boolean ended;
     /** Written by the thread, once. */
-    private volatile @Nullable Exception failure;
+    private volatile @Nullable Throwable failure;
 
     /**
      * What one holder of the lock did.
@@ -83,7 +85,7 @@ final class JournalWriter implements AutoCloseable {
      * @return what failed first, or null
      */
     @Nullable
-    Exception failure() {
+    Throwable failure() {
         return failure;
     }
 
@@ -115,10 +117,13 @@ final class JournalWriter implements AutoCloseable {
     }
 
     private void run() {
-        for (Group group = take(); !group.steps().isEmpty(); group = take()) {
-            makeDurable(group);
-            for (Step step : group.steps()) {
-                step.after().forEach(this::runLeft);
+        boolean isRunning = true;
+        while (isRunning) {
+            try {
+                isRunning = writeNextGroup();
+            } catch (Throwable thrown) {
+                // The thread must go on, because it also fails the calls that wait.
+                fail(thrown);
             }
         }
         try {
@@ -129,10 +134,23 @@ final class JournalWriter implements AutoCloseable {
         }
     }
 
+    private boolean writeNextGroup() {
+        Group group = take();
+        try {
+            makeDurable(group);
+        } catch (Throwable failed) {
+            fail(failed);
+        }
+        for (Step step : group.steps()) {
+            step.after().forEach(this::runLeft);
+        }
+        return !group.steps().isEmpty();
+    }
+
     private void runLeft(Runnable left) {
         try {
             left.run();
-        } catch (RuntimeException thrown) {
+        } catch (Throwable thrown) {
             // An executor or handler of the caller threw: what it broke is not known, so nothing more is promised.
             fail(thrown);
         }
@@ -149,8 +167,9 @@ final class JournalWriter implements AutoCloseable {
             if (failure == null && journal.isCompactionDue() && !steps.isEmpty()) {
                 // A snapshot holds what all the waiting steps did, so it has to answer for all of them.
                 taken.addAll(steps);
+                Group group = new Group(taken, state.entries());
                 steps.clear();
-                return new Group(taken, state.entries());
+                return group;
             }
             long sizeBytes = 0;
             while (!steps.isEmpty() && sizeBytes < GROUP_SIZE_BYTES_MAX) {
@@ -167,29 +186,26 @@ final class JournalWriter implements AutoCloseable {
         }
     }
 
-    private void makeDurable(Group group) {
+    private void makeDurable(Group group) throws IOException {
         List<Change> changes = new ArrayList<>();
         group.steps().forEach(step -> changes.addAll(step.changes()));
         if (failure != null || (changes.isEmpty() && group.snapshot() == null)) {
             return;
         }
         long revision = group.steps().get(group.steps().size() - 1).revision();
-        try {
-            if (group.snapshot() == null) {
-                journal.append(revision, changes);
-            } else {
-                journal.compact(revision, group.snapshot());
-            }
-        } catch (IOException | RuntimeException failed) {
-            fail(failed);
+        if (group.snapshot() == null) {
+            journal.append(revision, changes);
+        } else {
+            journal.compact(revision, group.snapshot());
         }
     }
 
-    private void fail(Exception cause) {
+    private void fail(Throwable cause) {
         if (failure == null) {
             failure = cause;
-            onFailure.run();
+            BackgroundFailures.run("ending the sessions of a local: store", onFailure);
         }
+        BackgroundFailures.report("the journal of a local: store", cause);
     }
 
     /** Makes all steps durable, does what they left to do, and ends; waits for that for a bounded time. */
@@ -202,13 +218,8 @@ final class JournalWriter implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        if (Thread.currentThread() == thread) {
-            return;
-        }
-        try {
-            thread.join(CLOSE_TIMEOUT.toMillis());
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+        if (Thread.currentThread() != thread) {
+            Uninterruptibly.join(thread, CLOSE_TIMEOUT);
         }
     }
 }

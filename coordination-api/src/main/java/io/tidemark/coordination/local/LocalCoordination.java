@@ -149,7 +149,7 @@ final class LocalCoordination implements Coordination {
     /** Ends a call once what it did or saw is durable, or is known not to become so. */
     private <T> void end(CallbackFuture<T> result, T value, boolean wrote, List<Runnable> after) {
         after.add(() -> {
-            Exception failure = store.failure();
+            Throwable failure = store.failure();
             if (failure == null) {
                 result.settle(value);
             } else if (wrote) {
@@ -199,7 +199,7 @@ final class LocalCoordination implements Coordination {
             after.add(() -> result.fail(new CoordinationClosedException("the client is closed: call=" + what)));
             return false;
         }
-        Exception broken = store.failure();
+        Throwable broken = store.failure();
         if (broken != null) {
             after.add(() -> result.fail(new ConnectionLostException(store.failureText(), broken)));
             return false;
@@ -345,7 +345,7 @@ final class LocalCoordination implements Coordination {
 
     private void offer(WatchFeed feed, Runnable state, List<Runnable> after) {
         Runnable unlessFailed = () -> {
-            Exception failure = store.failure();
+            Throwable failure = store.failure();
             if (failure == null) {
                 state.run();
             } else {

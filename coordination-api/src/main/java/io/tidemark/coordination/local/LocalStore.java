@@ -260,7 +260,7 @@ public final class LocalStore implements AutoCloseable {
      * @return null while it is of use
      */
     @Nullable
-    Exception failure() {
+    Throwable failure() {
         return journal == null ? null : journal.failure();
     }
 

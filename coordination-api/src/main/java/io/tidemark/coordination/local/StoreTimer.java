@@ -1,6 +1,9 @@
 package io.tidemark.coordination.local;
 
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.Uninterruptibly;
+import java.time.Duration;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -13,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class StoreTimer implements AutoCloseable {
     /** The pause of a store that waits for nothing. */
     static final long NEVER = Long.MAX_VALUE;
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final String name;
     private final Runnable tick;
@@ -55,7 +60,7 @@ final class StoreTimer implements AutoCloseable {
 
     private void run() {
         while (pause(nextTickNs.getAsLong())) {
-            tick.run();
+            BackgroundFailures.run("the timer of a local: store", tick);
         }
     }
 
@@ -74,8 +79,8 @@ final class StoreTimer implements AutoCloseable {
             woken = false;
             return !closed;
         } catch (InterruptedException interrupted) {
-            // Nobody but the owner of the process interrupts this thread; it ends then, as by close.
-            return false;
+            // A callback on this thread may have set the flag. Only close ends the timer: sessions depend on it.
+            return !closed;
         } finally {
             lock.unlock();
         }
@@ -96,10 +101,6 @@ final class StoreTimer implements AutoCloseable {
         if (running == null || running == Thread.currentThread()) {
             return;
         }
-        try {
-            running.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Uninterruptibly.join(running, CLOSE_TIMEOUT);
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
@@ -108,14 +108,18 @@ public abstract class BackendSession implements Session {
 
     @Override
     public final void close() {
-        try {
-            closeAsync().toCompletableFuture().get(closeTimeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException | CancellationException unconfirmed) {
+        Future<?> closing = closeAsync().toCompletableFuture();
+        boolean isConfirmed = Uninterruptibly.await(closeTimeout, (left, unit) -> {
+            try {
+                closing.get(left, unit);
+                return true;
+            } catch (ExecutionException | TimeoutException | CancellationException unconfirmed) {
+                return false;
+            }
+        });
+        if (!isConfirmed) {
             // The session is CLOSED here all the same, and the service ends it with its time to live.
             closed();
-        } catch (InterruptedException interrupted) {
-            closed();
-            Thread.currentThread().interrupt();
         }
     }
 

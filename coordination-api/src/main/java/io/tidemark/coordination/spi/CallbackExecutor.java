@@ -63,8 +63,15 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
     private void runGuarded(Runnable task) {
         try {
             task.run();
-        } catch (RuntimeException thrown) {
-            errorHandler.accept(thrown);
+        } catch (Throwable thrown) {
+            report(thrown);
+        }
+    }
+
+    /** Passes what a callback threw to the error handler, and logs both if the handler throws too. */
+    void report(Throwable thrown) {
+        if (!BackgroundFailures.run("the callback error handler", () -> errorHandler.accept(thrown))) {
+            BackgroundFailures.report("a coordination callback", thrown);
         }
     }
 
@@ -82,17 +89,12 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
         if (thread == null || Thread.currentThread() == thread) {
             return;
         }
-        try {
-            // The pool counts as terminated a moment before its thread has ended; the host counts threads.
-            thread.join(closeTimeout.toMillis() + 1);
-            if (thread.isAlive()) {
-                owned.shutdownNow();
-                errorHandler.accept(new IllegalStateException("a coordination callback did not end in time and was"
-                        + " interrupted: thread=" + thread + ", timeout=" + closeTimeout));
-            }
-        } catch (InterruptedException interrupted) {
-            owned.shutdownNow();
-            Thread.currentThread().interrupt();
+        // The pool counts as terminated a moment before its thread has ended; the host counts threads.
+        if (!Uninterruptibly.join(thread, closeTimeout)) {
+            // Not shutdownNow: it would drop the queued tasks, which complete the callers' futures.
+            thread.interrupt();
+            errorHandler.accept(new IllegalStateException("a coordination callback did not end in time and was"
+                    + " interrupted: thread=" + thread + ", timeout=" + closeTimeout));
         }
     }
 }

@@ -67,8 +67,11 @@ public final class ClientLoop implements Executor {
     private void run(Runnable task) {
         try {
             task.run();
-        } catch (RuntimeException fault) {
-            onFault.accept(fault);
+        } catch (Throwable fault) {
+            // The executor would store anything thrown from here in a future that is never read.
+            if (!BackgroundFailures.run("the fault handler of a coordination client", () -> onFault.accept(fault))) {
+                BackgroundFailures.report("a task of a coordination client", fault);
+            }
         }
     }
 
@@ -79,13 +82,8 @@ public final class ClientLoop implements Executor {
      */
     public void shutDown(Duration timeout) {
         executor.shutdown();
-        try {
-            if (!executor.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-                executor.shutdownNow();
-            }
-        } catch (InterruptedException interrupted) {
+        if (!Uninterruptibly.await(timeout, executor::awaitTermination)) {
             executor.shutdownNow();
-            Thread.currentThread().interrupt();
         }
     }
 }

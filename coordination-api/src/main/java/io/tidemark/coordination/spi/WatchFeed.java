@@ -258,8 +258,8 @@ public final class WatchFeed implements Watch {
         }
         try {
             event.run();
-        } catch (RuntimeException thrown) {
-            errorHandler.accept(thrown);
+        } catch (Throwable thrown) {
+            callbacks.report(thrown);
         } finally {
             delivered();
         }
@@ -356,16 +356,20 @@ public final class WatchFeed implements Watch {
     private void awaitIdle() {
         lock.lock();
         try {
-            long leftNs = closeTimeout.toNanos();
-            while (delivering != null && delivering != Thread.currentThread() && leftNs > 0) {
-                leftNs = idle.awaitNanos(leftNs);
-            }
-            if (leftNs <= 0) {
+            boolean isIdle = Uninterruptibly.await(closeTimeout, (left, unit) -> {
+                long leftNs = unit.toNanos(left);
+                while (delivering != null && delivering != Thread.currentThread()) {
+                    if (leftNs <= 0) {
+                        return false;
+                    }
+                    leftNs = idle.awaitNanos(leftNs);
+                }
+                return true;
+            });
+            if (!isIdle) {
                 errorHandler.accept(new IllegalStateException("a watch callback did not end in time: dir=" + dir
                         + ", thread=" + delivering + ", timeoutNs=" + closeTimeout.toNanos()));
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
         } finally {
             lock.unlock();
         }

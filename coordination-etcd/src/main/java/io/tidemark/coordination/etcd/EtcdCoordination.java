@@ -16,7 +16,9 @@ import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -231,16 +232,12 @@ final class EtcdCoordination implements Coordination {
     }
 
     private void awaitSessionsGone(Duration timeout) {
-        try {
-            if (!sessionsGone.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-                LOG.warn(
-                        "leases of an etcd client were not given back in time and end by themselves: servers={},"
-                                + " waited={}",
-                        context.address().servers(),
-                        timeout);
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+        if (!Uninterruptibly.await(timeout, sessionsGone::await)) {
+            LOG.warn(
+                    "leases of an etcd client were not given back in time and end by themselves: servers={},"
+                            + " waited={}",
+                    context.address().servers(),
+                    timeout);
         }
     }
 
@@ -258,7 +255,7 @@ final class EtcdCoordination implements Coordination {
                 context.address().servers(),
                 fault);
         for (EtcdSession session : List.copyOf(sessions)) {
-            session.expired();
+            BackgroundFailures.run("ending a session", session::expired);
         }
         SystemSeam.newDaemonThread(context.config().clientName() + "-etcd-fault", this::close)
                 .start();

@@ -2,6 +2,7 @@ package io.tidemark.coordination.etcd;
 
 import io.tidemark.coordination.CoordinationContract;
 import io.tidemark.coordination.CoordinationFixture;
+import io.tidemark.coordination.HostSafetyCases;
 import io.tidemark.coordination.IdleContract;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on real servers; each case has one for itself while it runs, and a prefix of its own. */
-class EtcdContractTest extends CoordinationContract implements IdleContract {
+class EtcdContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     private static EtcdServers servers;
 
     @TempDir

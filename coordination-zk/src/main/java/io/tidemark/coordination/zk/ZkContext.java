@@ -1,12 +1,13 @@
 package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.CallbackExecutor;
 import io.tidemark.coordination.spi.ClientLoop;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.Uninterruptibly;
 import java.time.Duration;
 import java.util.concurrent.Phaser;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
@@ -95,7 +96,7 @@ final class ZkContext {
         openHandles.register();
         SystemSeam.newDaemonThread(config.clientName() + "-zk-" + what, () -> {
                     try {
-                        task.run();
+                        BackgroundFailures.run("the ZooKeeper client's " + what, task);
                     } finally {
                         openHandles.arriveAndDeregister();
                     }
@@ -129,14 +130,14 @@ final class ZkContext {
      * @return true if they have
      */
     boolean awaitHandlesClosed(Duration timeout) {
-        try {
-            openHandles.awaitAdvanceInterruptibly(openHandles.arrive(), timeout.toNanos(), TimeUnit.NANOSECONDS);
-            return true;
-        } catch (TimeoutException late) {
-            return false;
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        int phase = openHandles.arrive();
+        return Uninterruptibly.await(timeout, (left, unit) -> {
+            try {
+                openHandles.awaitAdvanceInterruptibly(phase, left, unit);
+                return true;
+            } catch (TimeoutException late) {
+                return false;
+            }
+        });
     }
 }

@@ -14,6 +14,7 @@ import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
@@ -205,7 +206,7 @@ final class ZkCoordination implements Coordination {
                 context.address().servers(),
                 fault);
         for (SessionOpening session : List.copyOf(sessions)) {
-            session.fence();
+            BackgroundFailures.run("ending a session", session::fence);
         }
         SystemSeam.newDaemonThread(context.config().clientName() + "-zk-fault", this::close)
                 .start();

@@ -2,12 +2,13 @@ package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationContract;
 import io.tidemark.coordination.CoordinationFixture;
+import io.tidemark.coordination.HostSafetyCases;
 import io.tidemark.coordination.IdleContract;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on a real server. */
-class ZkContractTest extends CoordinationContract implements IdleContract {
+class ZkContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     @TempDir
     Path folder;
 
