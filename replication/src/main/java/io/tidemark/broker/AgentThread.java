@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.spi.Uninterruptibly;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -91,28 +92,14 @@ final class AgentThread implements RunningAgent {
     @Override
     public void stop(Duration timeout) {
         isStopped = true;
-        boolean isInterrupted = join(timeout);
+        Uninterruptibly.join(thread, timeout);
         if (thread.isAlive()) {
             thread.interrupt();
-            isInterrupted |= join(timeout);
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
+            Uninterruptibly.join(thread, timeout);
         }
         if (thread.isAlive()) {
             throw new IllegalStateException(
                     "thread did not end: thread=" + thread.getName() + ", waited=" + timeout.multipliedBy(2));
-        }
-    }
-
-    /** Waits for the thread; true if the one that waits was interrupted. */
-    private boolean join(Duration timeout) {
-        try {
-            // 0 would be for ever.
-            thread.join(Math.max(1, timeout.toMillis()));
-            return false;
-        } catch (InterruptedException interrupted) {
-            return true;
         }
     }
 }

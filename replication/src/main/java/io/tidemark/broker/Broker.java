@@ -1,9 +1,10 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.Coordination;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,31 +14,39 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Threading:</b> any thread. {@link #close} must not be called from a callback of the coordination client that
  * was passed in.
+ *
+ * <p><b>Interrupts:</b> an interrupted {@code start} releases what it has opened and throws
+ * {@link BrokerStartException}. All other methods run to completion. The interrupt flag is always kept.
  */
 public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
+    private static final Duration LISTENER_WAIT = Duration.ofSeconds(2);
 
     private final BrokerConfig config;
     private final BrokerParts parts;
     private final int port;
-    private final AtomicBoolean isClosed = new AtomicBoolean();
+    private final BrokerMonitor monitor;
+    private final Object closeLock = new Object();
+    private boolean isClosed;
 
-    private Broker(BrokerConfig config, BrokerParts parts, int port) {
+    private Broker(BrokerConfig config, BrokerParts parts, BrokerMonitor monitor, int port) {
         this.config = config;
         this.parts = parts;
+        this.monitor = monitor;
         this.port = port;
     }
 
     /**
      * Starts a broker with a coordination client of its own, found by the scheme of {@link BrokerConfig#coordination},
-     * and waits until it is registered and has applied the state of the cluster.
+     * and waits until it is registered and has applied the state of the cluster. With {@code local:} the broker is a
+     * cluster of its own and keeps the metadata in its data directory.
      *
      * @param config how it runs
      * @return the broker, serving; to be closed by the caller
      * @throws BrokerStartException if it cannot start; one line says what, where and what to do, and nothing is left
      */
     public static Broker start(BrokerConfig config) {
-        return launch(config, Optional.empty());
+        return launch(config, Optional.empty(), List.of());
     }
 
     /**
@@ -49,13 +58,41 @@ public final class Broker implements AutoCloseable {
      * @throws BrokerStartException if it cannot start; one line says what, where and what to do, and nothing is left
      */
     public static Broker start(BrokerConfig config, Coordination shared) {
-        return launch(config, Optional.of(shared));
+        return launch(config, Optional.of(shared), List.of());
     }
 
-    private static Broker launch(BrokerConfig config, Optional<Coordination> shared) {
-        BrokerParts parts = new BrokerParts(config);
+    /**
+     * Starts a broker like {@link #start(BrokerConfig)}, with a listener that also sees the start.
+     *
+     * @param config how it runs
+     * @param listener receives {@code STARTING} first; if the start fails, {@code FAILED} and {@code CLOSED} follow
+     * @return the broker, serving; to be closed by the caller
+     * @throws BrokerStartException if it cannot start
+     */
+    public static Broker start(BrokerConfig config, BrokerListener listener) {
+        return launch(config, Optional.empty(), List.of(listener));
+    }
+
+    /**
+     * Starts a broker like {@link #start(BrokerConfig, Coordination)}, with a listener that also sees the start.
+     *
+     * @param config how it runs; its {@code coordination} is not opened
+     * @param shared the client, which must stay open longer than the broker
+     * @param listener receives {@code STARTING} first; if the start fails, {@code FAILED} and {@code CLOSED} follow
+     * @return the broker, serving; to be closed by the caller
+     * @throws BrokerStartException if it cannot start
+     */
+    public static Broker start(BrokerConfig config, Coordination shared, BrokerListener listener) {
+        return launch(config, Optional.of(shared), List.of(listener));
+    }
+
+    private static Broker launch(BrokerConfig config, Optional<Coordination> shared, List<BrokerListener> listeners) {
+        BrokerMonitor monitor = new BrokerMonitor(config);
+        BrokerParts parts = new BrokerParts(config, monitor);
         try {
-            Broker broker = new Broker(config, parts, parts.start(shared));
+            listeners.forEach(monitor::addListener);
+            Broker broker = new Broker(config, parts, monitor, parts.start(shared));
+            monitor.started();
             LOG.info(
                     "broker {} serves: version={}, address={}, dataDirectory={}",
                     config.brokerId(),
@@ -63,13 +100,16 @@ public final class Broker implements AutoCloseable {
                     broker.address(),
                     config.dataDirectory());
             return broker;
-        } catch (BrokerStartException failed) {
+        } catch (RuntimeException | Error thrown) {
+            BrokerStartException failed = thrown instanceof BrokerStartException explained
+                    ? explained
+                    : new BrokerStartException(
+                            "broker could not start: brokerId=" + config.brokerId() + ": " + thrown, thrown);
+            monitor.enterFailed(String.valueOf(failed.getMessage()), failed);
             parts.close(true);
+            monitor.closed("the start failed");
+            monitor.awaitListeners(LISTENER_WAIT);
             throw failed;
-        } catch (RuntimeException | Error failed) {
-            parts.close(true);
-            throw new BrokerStartException(
-                    "broker could not start: brokerId=" + config.brokerId() + ": " + failed, failed);
         }
     }
 
@@ -94,6 +134,42 @@ public final class Broker implements AutoCloseable {
      */
     public String address() {
         return config.advertisedHost() + ":" + port;
+    }
+
+    /**
+     * Returns the current state. Never blocks; listeners may not have received it yet.
+     *
+     * @return the state, with its reason and cause
+     */
+    public BrokerState state() {
+        return monitor.state();
+    }
+
+    /**
+     * Returns the partitions that this broker currently leads.
+     *
+     * @return an immutable snapshot; empty unless the broker is running
+     */
+    public List<PartitionLeadership> leaderships() {
+        return monitor.leaderships();
+    }
+
+    /**
+     * Adds a listener, which first receives the current state and leaderships. Does nothing if it is already added.
+     *
+     * @param listener called on a thread of its own; after the close it receives only {@code CLOSED}
+     */
+    public void addListener(BrokerListener listener) {
+        monitor.addListener(listener);
+    }
+
+    /**
+     * Removes a listener and discards its undelivered events. Does not wait for a callback that is in progress.
+     *
+     * @param listener the listener; an unknown one is ignored
+     */
+    public void removeListener(BrokerListener listener) {
+        monitor.removeListener(listener);
     }
 
     /**
@@ -124,14 +200,13 @@ public final class Broker implements AutoCloseable {
      * the folder as cleanly stopped. What nobody can take over within half of {@link BrokerConfig#closeTimeout} is left
      * as it is. Idempotent; each step is bounded by {@link BrokerConfig#closeTimeout}, also when the coordination
      * service is away. A broker that its host runs is closed by the thread that started it.
+     *
+     * <p>If another thread is already closing the broker, waits for it. Then waits up to two seconds for the listeners
+     * to receive {@code CLOSED}, unless it is called by one of them.
      */
     @Override
     public void close() {
-        parts.requireCloser();
-        if (isClosed.compareAndSet(false, true)) {
-            parts.close(true);
-            LOG.info("broker {} is closed", config.brokerId());
-        }
+        stop(true);
     }
 
     /**
@@ -141,10 +216,20 @@ public final class Broker implements AutoCloseable {
      * Idempotent.
      */
     public void abort() {
+        stop(false);
+    }
+
+    private void stop(boolean isClean) {
         parts.requireCloser();
-        if (isClosed.compareAndSet(false, true)) {
-            parts.close(false);
-            LOG.info("broker {} was aborted", config.brokerId());
+        synchronized (closeLock) {
+            if (!isClosed) {
+                isClosed = true;
+                parts.close(isClean);
+                String outcome = isClean ? "is closed" : "was aborted";
+                monitor.closed("the broker " + outcome);
+                LOG.info("broker {} {}", config.brokerId(), outcome);
+            }
         }
+        monitor.awaitListeners(LISTENER_WAIT);
     }
 }

@@ -81,8 +81,9 @@ final class BrokerAgents {
      * @param store its data folder, see {@link #openStore}
      * @param coordination its coordination client
      * @param seams its surroundings
+     * @param monitor receives changes of state and leadership
      */
-    BrokerAgents(BrokerConfig config, LogStore store, Coordination coordination, Seams seams) {
+    BrokerAgents(BrokerConfig config, LogStore store, Coordination coordination, Seams seams, BrokerMonitor monitor) {
         this.store = store;
         this.coordination = new CountedCoordination(coordination);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
@@ -109,7 +110,8 @@ final class BrokerAgents {
                 seams.epochClock(),
                 seams.random(),
                 config.controller().settings(),
-                this::count));
+                this::count,
+                monitor));
         maintenance.eachCycle(nowNs -> {
             conductor.lookAfter(nowNs);
             this.coordination.renewWatches(nowNs);

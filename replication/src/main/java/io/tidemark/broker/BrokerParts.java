@@ -5,6 +5,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.log.JvmFlags;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
@@ -12,7 +13,6 @@ import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,10 +40,11 @@ final class BrokerParts {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerParts.class);
 
     private final BrokerConfig config;
+    private final BrokerMonitor monitor;
     private final NanoClock nanoClock = SystemSeams.nanoClock();
     private @Nullable Coordination ownCoordination;
     private @Nullable LogStore store;
-    private @Nullable BrokerAgents agents;
+    private volatile @Nullable BrokerAgents agents;
     private final @Nullable HostInvoker invoker;
     private final List<RunningAgent> laneThreads = new ArrayList<>();
     private @Nullable RunningAgent conductorThread;
@@ -54,8 +55,10 @@ final class BrokerParts {
      * Begins with nothing started.
      *
      * @param config how the broker runs
+     * @param monitor receives changes of state and leadership
      */
-    BrokerParts(BrokerConfig config) {
+    BrokerParts(BrokerConfig config, BrokerMonitor monitor) {
+        this.monitor = monitor;
         this.config = config;
         invoker = config.threading() == ThreadingMode.INVOKER ? new HostInvoker(config.brokerId(), nanoClock) : null;
     }
@@ -69,14 +72,17 @@ final class BrokerParts {
      */
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
+        checkStart();
         BrokerAgents.Seams seams = SystemSeams.ofBroker();
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
+        String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         recoverLogs(opened);
+        checkStart();
         // How long the recovery takes depends on how much was written before; the rest has to come soon.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
-        Coordination coordination = shared.orElseGet(this::openCoordination);
-        BrokerAgents made = new BrokerAgents(config, opened, coordination, seams);
+        Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
+        BrokerAgents made = new BrokerAgents(config, opened, coordination, seams, monitor);
         agents = made;
         startMaintenance(made);
         ConductorAgent conductor = made.conductor();
@@ -95,7 +101,25 @@ final class BrokerParts {
                 }),
                 thrown -> conductor.fail("the conductor has failed: " + thrown, thrown));
         awaitStarted(conductor, deadlineNs);
+        checkStart();
         return made.lanes().get(0).address().join().getPort();
+    }
+
+    /** Ends the start if one of the broker's threads has failed or the caller was interrupted. */
+    private void checkStart() {
+        BrokerState state = monitor.state();
+        if (state.cause().isPresent()) {
+            throw new BrokerStartException(
+                    "broker could not start: brokerId=" + config.brokerId() + ": " + state.reason(),
+                    state.cause().get());
+        }
+        if (Thread.currentThread().isInterrupted()) {
+            throw startInterrupted(new InterruptedException());
+        }
+    }
+
+    private BrokerStartException startInterrupted(InterruptedException cause) {
+        return new BrokerStartException("the start was interrupted: brokerId=" + config.brokerId(), cause);
     }
 
     /**
@@ -137,7 +161,20 @@ final class BrokerParts {
     /** Starts an agent that never waits: on a thread of its own, or as a part of what the host runs. */
     private RunningAgent startAgent(String name, Agent agent, IdleStrategy idle, Consumer<Throwable> onError) {
         HostInvoker hosted = invoker;
-        return hosted == null ? AgentThread.start(name, agent, idle, onError) : hosted.start(agent, onError);
+        return hosted == null
+                ? AgentThread.start(name, agent, idle, guarded(onError))
+                : hosted.start(agent, guarded(onError));
+    }
+
+    /** Reports what an error handler throws, which would otherwise end the agent's thread or reach the host's. */
+    private Consumer<Throwable> guarded(Consumer<Throwable> onError) {
+        return thrown -> {
+            try {
+                onError.accept(thrown);
+            } catch (Throwable second) {
+                monitor.failed("an error could not be handled: " + thrown, second);
+            }
+        };
     }
 
     private <T> T get(Future<T> future, long timeoutNs)
@@ -147,17 +184,18 @@ final class BrokerParts {
     }
 
     /**
-     * Ends everything in good order. What fails is logged, and the rest ends nevertheless.
+     * Ends everything in good order. A step that fails is reported, and the others still run. Ignores interrupts.
      *
      * @param isClean whether the logs are to be marked as cleanly stopped
      */
     void close(boolean isClean) {
         BrokerAgents made = agents;
+        if (made != null && isClean && conductorThread != null && !conductorThread.hasEnded()) {
+            step("leave the cluster", made.conductor()::resign);
+        }
+        monitor.stopping();
         if (made != null) {
-            if (isClean && conductorThread != null && !conductorThread.hasEnded()) {
-                step("leave the cluster", made.conductor()::resign);
-            }
-            made.lanes().forEach(lane -> lane.proxy().stop());
+            made.lanes().forEach(lane -> step("stop a lane", () -> done(lane.proxy()::stop)));
         }
         laneThreads.forEach(this::stop);
         syncThreads.forEach(this::stop);
@@ -186,17 +224,31 @@ final class BrokerParts {
         }
     }
 
-    private Coordination openCoordination() {
+    private Coordination openCoordination(String uri) {
         try {
             Coordination opened = Coordinations.open(
-                    config.coordination(),
+                    uri,
                     config.coordinationSecurity()
                             .applyTo(CoordinationConfig.builder().clientName(threadName("coordination")))
+                            .callbackErrorHandler(guarded(this::coordinationThrew))
                             .build());
             ownCoordination = opened;
             return opened;
         } catch (IllegalArgumentException | CoordinationException refused) {
             throw new BrokerStartException(String.valueOf(refused.getMessage()), refused);
+        }
+    }
+
+    /** The client continues after an exception, such as a callback's timeout. After an Error an event may be lost. */
+    private void coordinationThrew(Throwable thrown) {
+        BrokerAgents made = agents;
+        String reason = "a thread of the coordination client has failed: " + thrown;
+        if (!(thrown instanceof Error)) {
+            LOG.warn("broker {} continues after an exception in its coordination client", config.brokerId(), thrown);
+        } else if (made == null) {
+            monitor.failed(reason, thrown);
+        } else {
+            made.conductor().threadFailed(reason, thrown);
         }
     }
 
@@ -219,7 +271,7 @@ final class BrokerParts {
                 threadName("maintenance"),
                 made.maintenance(),
                 new ParkIdle(parker::idle),
-                made.conductor()::maintenanceFailed);
+                guarded(thrown -> made.conductor().threadFailed("the maintenance thread has failed", thrown)));
     }
 
     private void startLane(int number, BrokerAgents made, long deadlineNs) {
@@ -230,7 +282,7 @@ final class BrokerParts {
         agent.sync().wakeUp(parker::wakeUp);
         // Whose force has no answer is never acknowledged again.
         syncThreads.add(AgentThread.start(
-                threadName("sync-" + number), agent.sync(), new ParkIdle(parker::idle), owner::laneFailed));
+                threadName("sync-" + number), agent.sync(), new ParkIdle(parker::idle), guarded(owner::laneFailed)));
         laneThreads.add(startAgent(threadName("lane-" + number), agent, new LaneIdle(agent), thrown -> {
             // A lane that cannot listen says so by its address.
             if (!address.isCompletedExceptionally()) {
@@ -264,7 +316,7 @@ final class BrokerParts {
             throw new BrokerStartException(text, cause);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new BrokerStartException("the start was interrupted: brokerId=" + config.brokerId(), interrupted);
+            throw startInterrupted(interrupted);
         }
     }
 
@@ -289,15 +341,26 @@ final class BrokerParts {
     }
 
     private void step(String what, Step step) {
-        Duration timeout = config.closeTimeout();
+        boolean isInterrupted = Thread.interrupted();
         try {
-            var unused = get(step.run().toCompletableFuture(), timeout.toNanos());
-        } catch (ExecutionException | TimeoutException | RuntimeException failed) {
-            LOG.warn("broker {} could not {} as it closed: {}", config.brokerId(), what, String.valueOf(failed));
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            LOG.warn("broker {} was interrupted as it tried to {}", config.brokerId(), what);
+            Future<?> result = step.run().toCompletableFuture();
+            Uninterruptibly.await(config.closeTimeout(), (left, unit) -> awaitStep(what, result, unit.toNanos(left)));
+        } catch (RuntimeException | Error failed) {
+            monitor.failed("could not " + what + ": " + failed, failed);
+        } finally {
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
+    }
+
+    private boolean awaitStep(String what, Future<?> result, long timeoutNs) throws InterruptedException {
+        try {
+            var unused = get(result, timeoutNs);
+        } catch (ExecutionException | TimeoutException failed) {
+            LOG.warn("broker {} could not {} as it closed: {}", config.brokerId(), what, String.valueOf(failed));
+        }
+        return result.isDone();
     }
 
     private static String withoutUserInfo(String uri) {

@@ -89,6 +89,9 @@ final class HostInvoker {
             if (invoke() == 0) {
                 LockSupport.parkNanos(PAUSE_NS);
             }
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
         }
         return future.get(0, TimeUnit.NANOSECONDS);
     }

@@ -22,7 +22,6 @@ import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
-import io.tidemark.coordination.Watch;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -78,22 +77,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final ConductorLog log;
     private final ConductorWatch watch;
     private final ForwardedRequests forwarded;
-    private @Nullable Parts parts;
+    private @Nullable ConductorParts parts;
     private boolean areBrokersKnown;
     private boolean isFailed;
     private boolean isClosing;
     private long nowNs;
-
-    /** What exists from the start to the end. */
-    private record Parts(
-            Transport transport,
-            BrokerSession session,
-            RoleDriver roles,
-            KnownState state,
-            DeathWatch deaths,
-            ControlRequests requests,
-            Departure departure,
-            Watch brokersWatch) {}
 
     /**
      * Makes the agent. It does nothing before its thread starts.
@@ -109,7 +97,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.hellos = new Hellos(brokerId);
         this.log = new ConductorLog(brokerId, context.counters());
         this.forwarded = new ForwardedRequests(queue, log);
-        this.watch = new ConductorWatch(queue::drains, context.identity(), log);
+        this.watch = new ConductorWatch(queue::drains, context, lease, log);
         this.laneWatch = new LaneWatch(List.of(), 0, log);
         Reactions reactions = new Reactions();
         this.proposals = new IsrProposals(coordination, calls, view, context.random(), reactions);
@@ -178,7 +166,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     public CompletionStage<Void> resign() {
         CompletableFuture<Void> result = new CompletableFuture<>();
         queue.execute(() -> {
-            Parts current = parts;
+            ConductorParts current = parts;
             if (current == null) {
                 isClosing = true;
                 result.complete(null);
@@ -226,7 +214,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         BrokerSession session =
                 new BrokerSession(coordination, calls, context.maintenance(), profile, context.random(), reactions);
         watch.guard(session);
-        RoleDriver roles = new RoleDriver(brokerId, calls, context.maintenance(), lanes, log);
+        RoleDriver roles = new RoleDriver(brokerId, calls, context.maintenance(), lanes, log, context.observer());
         KnownState state = new KnownState(
                 view,
                 new StateReader(coordination, queue, reactions::brokenValue),
@@ -238,7 +226,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 log);
         roles.onNameTaken(state::readAgain);
         state.begin(nowNs);
-        parts = new Parts(
+        parts = new ConductorParts(
                 transport,
                 session,
                 roles,
@@ -254,7 +242,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public int doWork() {
-        Parts current = parts();
+        ConductorParts current = parts();
         nowNs = context.nanoClock().nanoTime();
         int count = queue.drain(COMMANDS_PER_CYCLE);
         count += current.transport().poll();
@@ -277,7 +265,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     /** Waits until there is something to do. The agent's thread only; for its idle strategy. */
     public void park() {
-        Parts current = parts();
+        ConductorParts current = parts();
         boolean isBusy = lanes.waiting() > 0
                 || proposals.openCount() > 0
                 || controller.isBusy()
@@ -292,7 +280,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         lease.end();
         queue.close();
         started.completeExceptionally(new IllegalStateException("the broker was closed while it started"));
-        Parts current = parts;
+        ConductorParts current = parts;
         if (current != null) {
             controller.lost("the conductor ends");
             current.state().close();
@@ -310,6 +298,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
      * @param cause the failure, null if there is none
      */
     public void fail(String reason, @Nullable Throwable cause) {
+        context.observer().failed(reason, cause);
+        stopServing(reason, cause);
+    }
+
+    private void stopServing(String reason, @Nullable Throwable cause) {
         if (isFailed) {
             return;
         }
@@ -332,7 +325,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         lease.end();
         controller.lost(reason);
         proposals.registration(null);
-        Parts current = parts;
+        ConductorParts current = parts;
         if (current != null) {
             current.state().close();
             current.roles().lost();
@@ -372,16 +365,18 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public void laneFailed(Throwable cause) {
-        queue.execute(() -> fail("the lane has failed", cause));
+        threadFailed("the lane has failed", cause);
     }
 
     /**
-     * Tells that the maintenance agent has failed. Any thread.
+     * Fails the broker from any thread. The observer is told at once, because the conductor may not run any more.
      *
+     * @param reason what failed
      * @param cause of the failure
      */
-    public void maintenanceFailed(Throwable cause) {
-        queue.execute(() -> fail("the disk of the data folder has failed", cause));
+    public void threadFailed(String reason, Throwable cause) {
+        context.observer().failed(reason, cause);
+        queue.execute(() -> stopServing(reason, cause));
     }
 
     private RequestHost requestHost() {
@@ -400,11 +395,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 context.maintenance());
     }
 
-    private Parts parts() {
+    private ConductorParts parts() {
         return Objects.requireNonNull(parts, "the conductor was not started");
     }
 
-    private void completeStart(Parts current) {
+    private void completeStart(ConductorParts current) {
         if (!started.isDone()
                 && current.state().isRead()
                 && areBrokersKnown
@@ -431,7 +426,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                     Departure.Host {
         @Override
         public void registered(Registration registration) {
-            Parts current = parts();
+            ConductorParts current = parts();
             Replica self = registration.self();
             log.registered(registration);
             hellos.registered(self.incarnation(), registration.clusterId());
@@ -441,6 +436,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             current.roles().registered(self);
             lanes.tellAll(lane -> lane.registered(self, registration.clusterId()));
             sayBrokers();
+            context.observer().registered(self.incarnation());
             current.state().read();
             controller.registered(registration, nowNs);
         }
@@ -448,6 +444,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         @Override
         public void lapsed(String reason) {
             log.lapsed(reason);
+            context.observer().fenced(lease.incarnation(), reason);
             controller.lost(reason);
             proposals.registration(null);
         }
@@ -455,6 +452,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         @Override
         public void lost(String reason) {
             log.fenced(reason);
+            context.observer().fenced(lease.incarnation(), reason);
             endLife(reason);
         }
 
@@ -473,6 +471,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         @Override
         public CompletionStage<Void> end() {
             isClosing = true;
+            context.observer().stopping();
             endLife("the broker is closing");
             // The end of the session frees the controller's office too.
             return parts().session().close();

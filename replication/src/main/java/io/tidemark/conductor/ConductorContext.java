@@ -25,6 +25,7 @@ import org.agrona.concurrent.NanoClock;
  * @param random chooses placements and ids, and spreads attempts
  * @param controller how it decides as controller where there is a choice
  * @param counters what the lane has counted
+ * @param observer receives changes of state and leadership
  */
 public record ConductorContext(
         String name,
@@ -36,7 +37,8 @@ public record ConductorContext(
         EpochClock epochClock,
         RandomGenerator random,
         ControllerSettings controller,
-        Supplier<Map<String, Long>> counters) {
+        Supplier<Map<String, Long>> counters,
+        ConductorObserver observer) {
     /**
      * What a broker says of itself, but for what its start finds out.
      *

@@ -2,6 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.conductor.session.Registration;
+import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
@@ -32,6 +33,7 @@ final class ConductorLog implements RoleDriver.Failures, Strays.Events {
     private final AtomicLong droppedRequests = new AtomicLong();
     private final AtomicLong laneStalls = new AtomicLong();
     private final AtomicLong conductorStalls = new AtomicLong();
+    private final AtomicLong unexpectedFailures = new AtomicLong();
     private volatile long brokenReplicas;
     private volatile boolean hasGivenUp;
     private volatile String lastFailure = "";
@@ -157,7 +159,15 @@ final class ConductorLog implements RoleDriver.Failures, Strays.Events {
     @Override
     public void attemptFailed(Throwable cause) {
         lastFailure = String.valueOf(cause.getMessage());
-        LOG.debug("broker {}: a call to coordination failed and is tried again", brokerId, cause);
+        if (!(cause instanceof CoordinationException) && Long.bitCount(unexpectedFailures.incrementAndGet()) == 1) {
+            LOG.warn(
+                    "broker {} retries after an unexpected exception: times={}",
+                    brokerId,
+                    unexpectedFailures.get(),
+                    cause);
+        } else {
+            LOG.debug("broker {}: a call to coordination failed and is tried again", brokerId, cause);
+        }
     }
 
     /**

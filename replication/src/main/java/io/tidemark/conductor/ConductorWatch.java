@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerSession;
+import io.tidemark.conductor.session.LeaseHolder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConductorWatch {
     private final ConductorLog log;
+    private final ConductorObserver observer;
+    private final LeaseHolder lease;
     private final Watchdog watchdog;
     private volatile @Nullable BrokerSession session;
 
@@ -19,13 +22,18 @@ final class ConductorWatch {
      * Begins to watch.
      *
      * @param moves grows while the conductor moves, which it does without being told
-     * @param identity has the time to live of a session: that long it may stand still, but at least two seconds
+     * @param context has the time to live of a session: that long it may stand still, but at least two seconds
+     * @param lease names the current incarnation
      * @param log is told
      */
-    ConductorWatch(LongSupplier moves, ConductorContext.Identity identity, ConductorLog log) {
+    ConductorWatch(LongSupplier moves, ConductorContext context, LeaseHolder lease, ConductorLog log) {
         this.log = log;
+        this.observer = context.observer();
+        this.lease = lease;
         this.watchdog = new Watchdog(
-                moves, () -> true, Watchdog.patienceNs(identity.sessionTtl().toNanos()));
+                moves,
+                () -> true,
+                Watchdog.patienceNs(context.identity().sessionTtl().toNanos()));
     }
 
     /**
@@ -44,7 +52,10 @@ final class ConductorWatch {
      */
     void look(long nowNs) {
         BrokerSession guarded = session;
+        // Read first: the conductor may resume and register again at any moment.
+        long incarnation = lease.incarnation();
         if (watchdog.isStill(nowNs) && guarded != null && guarded.giveUp()) {
+            observer.fenced(incarnation, "the conductor is stalled, or the host does not call invoke()");
             log.conductorStandsStill();
         }
     }

@@ -102,6 +102,7 @@ final class RoleDriver {
     private final Logs logs;
     private final Lanes lanes;
     private final Failures failures;
+    private final ConductorObserver observer;
     private final int brokerId;
     private final Map<PartitionId, Slot> slots = new HashMap<>();
     private final Map<UUID, TopicConfig> configs = new HashMap<>();
@@ -124,13 +125,21 @@ final class RoleDriver {
      * @param logs opens logs
      * @param lanes of this broker
      * @param failures who is told of failures
+     * @param observer receives changes of leadership
      */
-    RoleDriver(int brokerId, CoordinationCalls calls, Logs logs, Lanes lanes, Failures failures) {
+    RoleDriver(
+            int brokerId,
+            CoordinationCalls calls,
+            Logs logs,
+            Lanes lanes,
+            Failures failures,
+            ConductorObserver observer) {
         this.brokerId = brokerId;
         this.calls = calls;
         this.logs = logs;
         this.lanes = lanes;
         this.failures = failures;
+        this.observer = observer;
     }
 
     /**
@@ -290,6 +299,7 @@ final class RoleDriver {
         if (slot != null && slot.handle != null && broken.add(id)) {
             slot.failedIn = self.incarnation();
             slot.isDamaged = isDamage(cause);
+            observer.notLeading(id);
         }
     }
 
@@ -386,6 +396,7 @@ final class RoleDriver {
         broken.remove(slot.record.id());
         waiting.remove(slot.topicPartition(), slot);
         slot.isDoomed = true;
+        observer.notLeading(slot.record.id());
         if (holders.get(slot.topicPartition()) == slot && !slot.isOpening) {
             release(slot);
         }
@@ -492,6 +503,11 @@ final class RoleDriver {
             }
             slot.isHandedOver = true;
             slot.isSaying = false;
+            if (state.leader().equals(self) && slot.handle != null && !broken.contains(newest.id())) {
+                observer.leading(newest.id(), newest.topic().name(), state.leaderEpoch());
+            } else {
+                observer.notLeading(newest.id());
+            }
             return true;
         });
     }

@@ -47,7 +47,8 @@ public final class SteppedBroker {
                         LogStore.open(directory, store, given.fileSystem(), given.epochClock(), given.nanoClock()),
                 given.limits(),
                 given.fetch());
-        agents = new BrokerAgents(config, BrokerAgents.openStore(config, seams), coordination, seams);
+        agents = new BrokerAgents(
+                config, BrokerAgents.openStore(config, seams), coordination, seams, new BrokerMonitor(config));
     }
 
     public LogStore store() {

@@ -241,7 +241,7 @@ final class SimBroker {
             } else if (agent == conductorAgent) {
                 broker.conductor().fail("the conductor has failed: " + thrown, thrown);
             } else {
-                broker.conductor().maintenanceFailed(thrown);
+                broker.conductor().threadFailed("the maintenance thread has failed", thrown);
             }
             listener.onGaveUp(SimBroker.this, agent.agent.roleName() + " threw", thrown);
         }

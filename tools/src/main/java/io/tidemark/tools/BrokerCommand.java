@@ -53,7 +53,7 @@ final class BrokerCommand implements Callable<Integer> {
             paramLabel = "URI",
             description =
                     "The coordination service: zk://HOST:PORT[,HOST:PORT]/PATH, etcd://HOST:PORT[,HOST:PORT]/PATH,"
-                            + " or local: for a single node.")
+                            + " or local: for a single node that keeps its metadata in --data.")
     private @Nullable String coordination;
 
     @Mixin

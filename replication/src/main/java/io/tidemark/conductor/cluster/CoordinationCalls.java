@@ -34,6 +34,9 @@ public final class CoordinationCalls {
         var unused = stage.whenComplete((result, failure) -> conductor.execute(() -> {
             if (failure == null) {
                 onResult.accept(result);
+            } else if (unwrap(failure) instanceof Error fatal && !(fatal instanceof InternalError)) {
+                // A retry would hide it. An InternalError is an I/O error in one mapped log, which the caller handles.
+                throw fatal;
             } else {
                 onFailure.accept(unwrap(failure));
             }

@@ -44,6 +44,16 @@ public final class LeaseHolder {
     }
 
     /**
+     * Returns the incarnation that holds the lease.
+     *
+     * @return its number, or -1 if there is none
+     */
+    public long incarnation() {
+        Lease current = lease;
+        return current == null ? -1 : current.incarnation();
+    }
+
+    /**
      * Whether acknowledging is safe for who has a role of this life. A lane may still have roles of an earlier life
      * when a new one begins, since it has not heard of the end yet. Any thread; cheap.
      *

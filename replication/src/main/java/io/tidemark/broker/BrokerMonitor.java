@@ -1,0 +1,194 @@
+package io.tidemark.broker;
+
+import io.tidemark.broker.BrokerState.Status;
+import io.tidemark.conductor.ConductorObserver;
+import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.partition.PartitionId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks a broker's state and leaderships, and queues the changes for the host's listeners. Thread-safe. The lock
+ * orders the events; it is never held while a listener runs.
+ */
+final class BrokerMonitor implements ConductorObserver {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerMonitor.class);
+    /** A failed agent may throw in every duty cycle. Beyond this count, only each doubling is logged. */
+    private static final int FAILURES_LOGGED = 8;
+
+    private final BrokerConfig config;
+    private final List<ListenerThread> listeners = new ArrayList<>();
+    /** Collected during the start too, but visible only while the broker is running. */
+    private final Map<PartitionId, PartitionLeadership> leaderships = new LinkedHashMap<>();
+
+    private volatile BrokerState state = new BrokerState(Status.STARTING, "the broker is starting", Optional.empty());
+    /** What the state is between the end of the start and a failure or the close. */
+    private BrokerState registration = new BrokerState(Status.FENCED, "not registered yet", Optional.empty());
+
+    private long incarnation = -1;
+    private boolean isStopping;
+    private long failures;
+    private int listenersAdded;
+
+    BrokerMonitor(BrokerConfig config) {
+        this.config = config;
+    }
+
+    BrokerState state() {
+        return state;
+    }
+
+    synchronized List<PartitionLeadership> leaderships() {
+        return state.isRunning() ? List.copyOf(leaderships.values()) : List.of();
+    }
+
+    synchronized void addListener(BrokerListener listener) {
+        Objects.requireNonNull(listener, "listener");
+        if (listeners.stream().noneMatch(each -> each.serves(listener))) {
+            String name = BrokerAgents.threadName(config, "listener-" + listenersAdded++);
+            ListenerThread added = new ListenerThread(name, listener, this::catchUp);
+            catchUp(added);
+            added.start();
+            if (state.status() != Status.CLOSED) {
+                listeners.add(added);
+            }
+        }
+    }
+
+    synchronized void removeListener(BrokerListener listener) {
+        listeners.stream().filter(each -> each.serves(listener)).findFirst().ifPresent(found -> {
+            listeners.remove(found);
+            found.cancel();
+        });
+    }
+
+    private synchronized void catchUp(ListenerThread listener) {
+        listener.skipTo(state, leaderships());
+    }
+
+    /** Waits until the listeners have received CLOSED, unless the caller is one of them. */
+    void awaitListeners(Duration timeout) {
+        List<Thread> threads;
+        synchronized (this) {
+            threads = listeners.stream().map(ListenerThread::thread).toList();
+        }
+        if (!threads.contains(Thread.currentThread())) {
+            NanoClock clock = SystemSeams.nanoClock();
+            long deadlineNs = clock.nanoTime() + timeout.toNanos();
+            threads.forEach(thread -> Uninterruptibly.join(thread, Duration.ofNanos(deadlineNs - clock.nanoTime())));
+        }
+    }
+
+    synchronized void started() {
+        if (state.status() == Status.STARTING) {
+            publish(registration);
+            leaderships.values().forEach(this::publishGained);
+        }
+    }
+
+    @Override
+    public synchronized void registered(long newIncarnation) {
+        incarnation = newIncarnation;
+        registration = new BrokerState(Status.RUNNING, "registered: incarnation=" + incarnation, Optional.empty());
+        if (state.status() == Status.FENCED && !isStopping) {
+            publish(registration);
+        }
+    }
+
+    @Override
+    public synchronized void fenced(long fencedIncarnation, String reason) {
+        if (fencedIncarnation == incarnation && !isStopping) {
+            loseAll();
+            registration = new BrokerState(Status.FENCED, reason, Optional.empty());
+            if (state.isRunning()) {
+                publish(registration);
+            }
+        }
+    }
+
+    @Override
+    public void failed(String reason, @Nullable Throwable cause) {
+        long count;
+        synchronized (this) {
+            if (cause != null && state.cause().equals(Optional.of(cause))) {
+                return;
+            }
+            count = ++failures;
+            if (enterFailed(reason, cause == null ? new IllegalStateException(reason) : cause) && !isStopping) {
+                // The conductor logs the first failure, or the start throws it.
+                return;
+            }
+        }
+        if (count <= FAILURES_LOGGED || Long.bitCount(count) == 1) {
+            LOG.error("broker {} had an error while stopping: {}, errors={}", config.brokerId(), reason, count, cause);
+        }
+    }
+
+    /** Records a failure without logging it. Returns false if the broker has already failed or closed. */
+    synchronized boolean enterFailed(String reason, Throwable cause) {
+        if (hasEnded()) {
+            return false;
+        }
+        loseAll();
+        publish(new BrokerState(Status.FAILED, reason, Optional.of(cause)));
+        return true;
+    }
+
+    @Override
+    public synchronized void stopping() {
+        isStopping = true;
+        loseAll();
+    }
+
+    synchronized void closed(String reason) {
+        stopping();
+        BrokerState last = state;
+        publish(new BrokerState(Status.CLOSED, last.cause().isPresent() ? last.reason() : reason, last.cause()));
+    }
+
+    @Override
+    public synchronized void leading(PartitionId id, String topic, int leaderEpoch) {
+        PartitionLeadership gained = new PartitionLeadership(topic, id.topicId(), id.partition(), leaderEpoch);
+        if (registration.isRunning() && !isStopping && !hasEnded() && !gained.equals(leaderships.get(id))) {
+            notLeading(id);
+            leaderships.put(id, gained);
+            publishGained(gained);
+        }
+    }
+
+    @Override
+    public synchronized void notLeading(PartitionId id) {
+        PartitionLeadership lost = leaderships.remove(id);
+        if (lost != null && state.isRunning()) {
+            listeners.forEach(listener -> listener.lost(lost));
+        }
+    }
+
+    private boolean hasEnded() {
+        return state.status() == Status.FAILED || state.status() == Status.CLOSED;
+    }
+
+    private void loseAll() {
+        List.copyOf(leaderships.keySet()).forEach(this::notLeading);
+    }
+
+    private void publishGained(PartitionLeadership gained) {
+        if (state.isRunning()) {
+            listeners.forEach(listener -> listener.gained(gained));
+        }
+    }
+
+    private void publish(BrokerState next) {
+        state = next;
+        listeners.forEach(listener -> listener.changed(next));
+    }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.broker;
+
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers events to one {@link BrokerListener} through a bounded queue. When the queue is full, further events are
+ * dropped until the thread has replaced the queue's content with a snapshot. Ends after CLOSED or {@link #cancel}.
+ */
+final class ListenerThread {
+    static final int CAPACITY = 4096;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerThread.class);
+
+    private final BrokerListener listener;
+    private final Consumer<ListenerThread> requestSnapshot;
+    private final Thread thread;
+    private volatile boolean isDone;
+
+    // Guarded by this.
+    private final Queue<Runnable> deliveries = new ArrayDeque<>();
+    private boolean hasOverflowed;
+
+    // What the listener has received. Used by its thread only.
+    private final Set<PartitionLeadership> seenLeaderships = new LinkedHashSet<>();
+    private @Nullable BrokerState seenState;
+
+    /** {@code requestSnapshot} must call {@link #skipTo} under the lock that orders the events. */
+    ListenerThread(String name, BrokerListener listener, Consumer<ListenerThread> requestSnapshot) {
+        this.listener = listener;
+        this.requestSnapshot = requestSnapshot;
+        this.thread = SystemSeams.newThread(name, this::run);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    Thread thread() {
+        return thread;
+    }
+
+    boolean serves(BrokerListener other) {
+        return listener == other;
+    }
+
+    synchronized void cancel() {
+        isDone = true;
+        notifyAll();
+    }
+
+    void changed(BrokerState state) {
+        offer(() -> deliverState(state));
+    }
+
+    void gained(PartitionLeadership leadership) {
+        offer(() -> deliverGained(leadership));
+    }
+
+    void lost(PartitionLeadership leadership) {
+        offer(() -> deliverLost(leadership));
+    }
+
+    /** Replaces the queued events with the difference between a snapshot and what the listener has received. */
+    synchronized void skipTo(BrokerState state, List<PartitionLeadership> leaderships) {
+        deliveries.clear();
+        hasOverflowed = false;
+        offer(() -> {
+            Set<PartitionLeadership> ended = new LinkedHashSet<>(seenLeaderships);
+            leaderships.forEach(ended::remove);
+            ended.forEach(this::deliverLost);
+            deliverState(state);
+            leaderships.forEach(this::deliverGained);
+        });
+    }
+
+    private synchronized void offer(Runnable delivery) {
+        hasOverflowed |= deliveries.size() == CAPACITY;
+        if (!hasOverflowed) {
+            deliveries.add(delivery);
+            notifyAll();
+        }
+    }
+
+    private void run() {
+        while (!isDone) {
+            try {
+                take().run();
+            } catch (InterruptedException ignored) {
+                // Only CLOSED or the removal of the listener ends the delivery.
+            }
+        }
+    }
+
+    private synchronized Runnable take() throws InterruptedException {
+        while (deliveries.isEmpty() && !isDone) {
+            wait();
+        }
+        if (isDone) {
+            return () -> {};
+        }
+        return hasOverflowed ? this::catchUp : deliveries.remove();
+    }
+
+    private void catchUp() {
+        LOG.warn(
+                "a broker listener is {} events behind and skips to the present: thread={}",
+                CAPACITY,
+                thread.getName());
+        requestSnapshot.accept(this);
+    }
+
+    private void deliverState(BrokerState state) {
+        if (!state.equals(seenState)) {
+            seenState = state;
+            call(listener::onStateChanged, state);
+        }
+        if (state.status() == BrokerState.Status.CLOSED) {
+            isDone = true;
+        }
+    }
+
+    private void deliverGained(PartitionLeadership leadership) {
+        if (seenLeaderships.add(leadership)) {
+            call(listener::onLeadershipGained, leadership);
+        }
+    }
+
+    private void deliverLost(PartitionLeadership leadership) {
+        seenLeaderships.remove(leadership);
+        call(listener::onLeadershipLost, leadership);
+    }
+
+    private <T> void call(Consumer<T> callback, T event) {
+        if (isDone) {
+            return;
+        }
+        try {
+            callback.accept(event);
+        } catch (Throwable thrown) {
+            LOG.error(
+                    "a broker listener threw; delivery continues: thread={}, event={}",
+                    thread.getName(),
+                    event,
+                    thrown);
+        }
+        // An interrupt that one callback leaves behind must not affect the next.
+        Thread.interrupted();
+    }
+}

@@ -1,0 +1,85 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A broker with {@code local:} keeps its metadata in its data directory. */
+class LocalMetadataTest {
+    @TempDir
+    Path root;
+
+    @Test
+    void shouldKeepTopicsAcrossCloseAbortAndAMoveOfTheDirectory() throws IOException {
+        Path first = Path.of("").toAbsolutePath().relativize(root.resolve("my data %20 #1?"));
+        try (Broker broker = Broker.start(SingleBroker.config(first).build())) {
+            SingleBroker.createAndSend(broker.address());
+        }
+        try (Broker broker = Broker.start(SingleBroker.config(first).build())) {
+            assertEquals(1, SingleBroker.send(broker.address()));
+            broker.abort();
+        }
+        try (Broker broker = Broker.start(
+                SingleBroker.config(Files.move(first, root.resolve("moved"))).build())) {
+            assertEquals(2, SingleBroker.send(broker.address()));
+        }
+    }
+
+    @Test
+    void shouldKeepTopicsWhenTheProcessIsKilled() throws Exception {
+        Path data = root.resolve("my data");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        SmallBrokerMain.class.getName(),
+                        data.toString())
+                .redirectErrorStream(true)
+                .start();
+        try {
+            String ready = process.inputReader(StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith("address "))
+                    .findFirst()
+                    .orElseThrow();
+            SingleBroker.createAndSend(ready.substring("address ".length()));
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+        assertFalse(Files.exists(data.resolve("tidemark.clean-stop")));
+        try (Broker broker = Broker.start(SingleBroker.config(data).build())) {
+            assertEquals(1, SingleBroker.send(broker.address()));
+        }
+    }
+
+    @Test
+    void shouldRejectADirectoryWhoseMetadataWasInMemoryAndKeepItsLogs() throws IOException {
+        try (Broker broker = Broker.start(
+                SingleBroker.config(root).coordination("local:memory").build())) {
+            SingleBroker.createAndSend(broker.address());
+        }
+        Path segment = root.resolve("t-0/00000000000000000000.log");
+        byte[] before = Files.readAllBytes(segment);
+
+        String text = assertThrows(
+                        BrokerStartException.class,
+                        () -> Broker.start(SingleBroker.config(root).build()))
+                .toString();
+
+        assertTrue(text.contains("whose metadata it does not hold: dataDirectory=" + root), text);
+        assertArrayEquals(before, Files.readAllBytes(segment));
+        assertTrue(Files.exists(root.resolve("tidemark.clean-stop")));
+        assertFalse(Files.exists(root.resolve(LocalMetadata.DIRECTORY)));
+    }
+}
