@@ -7,8 +7,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  *
  * @param first the revision of the first
  * @param last the revision of the last
- * @param lastDeletion the revision of the last deletion among them; 0 if there is none, or if the server gives no
- *     revision with an event (before 3.9)
+ * @param lastDeletion the revision of the last deletion among them; 0 if there is none, or if events carry no
+ *     revision (server or client before 3.9)
  */
 record NodeEvents(long first, long last, long lastDeletion) {
     /** No event. */

@@ -162,7 +162,7 @@ final class ZkWatch {
         }
         switch (event.getType()) {
             case NodeCreated, NodeDeleted, NodeDataChanged -> {
-                dirty.merge(event.getPath(), NodeEvents.of(event.getType(), event.getZxid()), NodeEvents::and);
+                dirty.merge(event.getPath(), NodeEvents.of(event.getType(), EventZxid.of(event)), NodeEvents::and);
                 if (!busy) {
                     rounds = 0;
                     nextRound();
