@@ -1,0 +1,115 @@
+package io.tidemark.tools.compat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.client.Client;
+import io.tidemark.tools.system.Folders;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
+final class ReleaseRecorder {
+    private static final Pattern API = Pattern.compile(
+            "io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.\\w+)?)\\.[^.]+|wire\\.ErrorCode)");
+
+    private ReleaseRecorder() {}
+
+    /** Takes the output directory. The child processes get a second argument, the name of their sample. */
+    public static void main(String[] args) throws Exception {
+        Path output = Path.of(args[0]);
+        if (args.length > 1) {
+            runCluster(output, args[1]);
+            return;
+        }
+        Path scratch = Files.createTempDirectory("tidemark-release");
+        Files.write(output.resolve("api.txt"), api());
+        Files.write(output.resolve("names.txt"), PublicNames.collect(scratch.resolve("names")));
+        Files.write(output.resolve("frames.txt"), SampleFrames.everyMessage());
+        for (String sample : List.of("clean", "killed", "zookeeper")) {
+            record(scratch.resolve(sample), sample, output.resolve(sample + ".zip"));
+        }
+        Folders.delete(scratch);
+    }
+
+    private static List<String> api() {
+        // Of the test jars, only the one with the coordination contract suite is API.
+        return new ClassFileImporter()
+                        .withImportOption(
+                                location -> !location.contains("-tests.jar") || location.contains("coordination-api"))
+                        .importPackages("io.tidemark")
+                        .stream()
+                        .filter(type -> API.matcher(type.getName()).matches())
+                        .sorted(Comparator.comparing(JavaClass::getName))
+                        .map(JavaClass::reflect)
+                        .filter(ApiSignatures::isVisible)
+                        .flatMap(type -> ApiSignatures.of(type).format(type.getName()).stream())
+                        .toList();
+    }
+
+    private static void record(Path directory, String sample, Path archive) throws Exception {
+        Process child = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
+                        "-Dzookeeper.preAllocSize=16",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        ReleaseRecorder.class.getName(),
+                        directory.toString(),
+                        sample)
+                .inheritIO()
+                .start();
+        assertEquals(sample.equals("killed") ? 128 + 9 : 0, child.waitFor());
+        // Opening a store changes its files, so its entries are listed from a copy.
+        zip(directory, archive);
+        Path copy = Files.createDirectory(directory.resolveSibling(sample + "-copy"));
+        ReleasedFiles.extract(archive, copy);
+        try (SampleCluster cluster = new SampleCluster(copy, sample.equals("zookeeper"))) {
+            Files.write(directory.resolve("entries.txt"), cluster.entries());
+        }
+        zip(directory, archive);
+    }
+
+    private static void zip(Path directory, Path archive) {
+        assertEquals(
+                0,
+                java.util.spi.ToolProvider.findFirst("jar")
+                        .orElseThrow()
+                        .run(System.out, System.err, "cfM", archive.toString(), "-C", directory.toString(), "."));
+    }
+
+    /** Runs the cluster twice, so that its logs hold several leader epochs. */
+    private static void runCluster(Path directory, String sample) throws Exception {
+        int count = 1;
+        try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
+            Client client = cluster.start();
+            SampleCluster.createTopics(client);
+            count += SampleCluster.produce(client);
+        }
+        try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
+            Client client = cluster.start();
+            SampleCluster.awaitFullIsr(client);
+            count += SampleCluster.produce(client);
+            Files.write(directory.resolve("topics.txt"), SampleCluster.topics(client));
+            Files.write(directory.resolve("records.txt"), SampleCluster.records(client, count));
+            Files.write(directory.resolve("live-entries.txt"), cluster.entries());
+            Files.write(
+                    directory.resolve("exchange.txt"),
+                    SampleFrames.recordExchange(
+                            cluster.address(),
+                            client.admin().describeTopic(SampleCluster.SINGLE).topicId()));
+            if (sample.equals("killed")) {
+                new ProcessBuilder(
+                                "kill",
+                                "-KILL",
+                                Long.toString(ProcessHandle.current().pid()))
+                        .start()
+                        .waitFor();
+            }
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.tidemark.tools.compat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.coordination.Await;
+import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Role;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.w3c.dom.Element;
+import org.w3c.dom.Node;
+import org.w3c.dom.NodeList;
+
+/** Builds, sends and decodes wire frames. A frame is passed as hexadecimal text. */
+final class SampleFrames {
+    private static final HexFormat HEX = HexFormat.of();
+
+    private SampleFrames() {}
+
+    /** Returns a line for each message of the schema: name, frame and decoded fields, separated by tabs. */
+    static List<String> everyMessage() throws Exception {
+        List<String> lines = new ArrayList<>();
+        try (InputStream schema = MessageWriter.class.getResourceAsStream("/tidemark-wire.xml")) {
+            NodeList messages = DocumentBuilderFactory.newInstance()
+                    .newDocumentBuilder()
+                    .parse(schema)
+                    .getElementsByTagName("sbe:message");
+            for (int i = 0; i < messages.getLength(); i++) {
+                Element message = (Element) messages.item(i);
+                String type = message.getAttribute("name");
+                String name = Character.toLowerCase(type.charAt(0)) + type.substring(1);
+                MessageWriter writer = new MessageWriter();
+                fill(MessageWriter.class.getMethod(name).invoke(writer), message, new Random(i));
+                String frame = frame(writer, "");
+                lines.add(name + "\t" + frame + "\t" + String.join("\t", fields(name, frame)));
+            }
+        }
+        return lines;
+    }
+
+    /** Gives every field a random value of its full width, and every group two entries. */
+    private static void fill(Object encoder, Element parent, Random random) throws ReflectiveOperationException {
+        Class<?> codec = encoder.getClass();
+        for (Node node = parent.getFirstChild(); node != null; node = node.getNextSibling()) {
+            if (!(node instanceof Element field)) {
+                continue;
+            }
+            String name = field.getAttribute("name");
+            long value = random.nextLong();
+            switch (field.getAttribute("type")) {
+                case "int8" -> codec.getMethod(name, byte.class).invoke(encoder, (byte) value);
+                case "uint8", "int16" -> codec.getMethod(name, short.class).invoke(encoder, (short) value);
+                case "uint16", "int32" -> codec.getMethod(name, int.class).invoke(encoder, (int) value);
+                case "int64" -> codec.getMethod(name, long.class).invoke(encoder, value);
+                case "varString", "varData" -> {
+                    byte[] bytes = (name + (short) value).getBytes(UTF_8);
+                    String setter = "put" + Character.toUpperCase(name.charAt(0)) + name.substring(1);
+                    codec.getMethod(setter, byte[].class, int.class, int.class).invoke(encoder, bytes, 0, bytes.length);
+                }
+                default -> {
+                    Object group = codec.getMethod(name + "Count", int.class).invoke(encoder, 2);
+                    for (int i = 0; i < 2; i++) {
+                        fill(group.getClass().getMethod("next").invoke(group), field, random);
+                    }
+                }
+            }
+        }
+    }
+
+    /** Decodes a frame with the {@link MessageReader} method of the given name into name=value pairs. */
+    static List<String> fields(String name, String frame) throws ReflectiveOperationException {
+        DirectBuffer buffer = new UnsafeBuffer(HEX.parseHex(frame));
+        String text = MessageReader.class
+                .getMethod(name, DirectBuffer.class, int.class, int.class)
+                .invoke(new MessageReader(), buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame))
+                .toString();
+        return List.of(text.substring(text.indexOf("):") + 2).split("[|,()\\[\\]]+", 0));
+    }
+
+    static String payload(String frame) {
+        return frame.substring(2 * (FrameDescriptor.HEADER_OFFSET + headerLength(frame)));
+    }
+
+    private static int headerLength(String frame) {
+        return new UnsafeBuffer(HEX.parseHex(frame))
+                .getInt(FrameDescriptor.HEADER_LENGTH_OFFSET, FrameDescriptor.BYTE_ORDER);
+    }
+
+    private static String frame(MessageWriter writer, String payload) {
+        byte[] lengths = new byte[FrameDescriptor.HEADER_OFFSET];
+        FrameDescriptor.putLengths(new UnsafeBuffer(lengths), 0, writer.length(), payload.length() / 2);
+        return HEX.formatHex(lengths) + HEX.formatHex(writer.copy()) + payload;
+    }
+
+    /** Returns three requests: a handshake, a read of partition 0, and a retry of the batch that was read. */
+    static List<String> recordExchange(String address, UUID topicId) throws IOException {
+        long high = topicId.getMostSignificantBits();
+        long low = topicId.getLeastSignificantBits();
+        MessageWriter writer = new MessageWriter();
+        writer.hello()
+                .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
+                .role((short) Role.CLIENT.code())
+                .lane(0)
+                .brokerId(-1)
+                .incarnation(-1)
+                .controllerEpoch(-1)
+                .clusterId("");
+        String hello = frame(writer, "");
+        writer.consumeRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1)
+                .fetchOffset(0)
+                .maxBytes(4096)
+                .maxWaitMs(10_000)
+                .lastFetchedEpoch(-1);
+        String consume = frame(writer, "");
+        String batch = payload(exchange(address, List.of(hello, consume)).get(1));
+        writer.produceRequest()
+                .correlationId(2)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1)
+                .acks((byte) -1)
+                .timeoutMs(30_000);
+        return List.of(hello, consume, frame(writer, batch));
+    }
+
+    /** Sends the requests over one connection and returns the replies. */
+    static List<String> exchange(String address, List<String> requests) throws IOException {
+        URI broker = URI.create("tcp://" + address);
+        List<String> replies = new ArrayList<>();
+        try (Socket socket = new Socket(broker.getHost(), broker.getPort())) {
+            socket.setSoTimeout((int) Await.DEADLINE.toMillis());
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            for (String request : requests) {
+                socket.getOutputStream().write(HEX.parseHex(request));
+                int prefix = in.readInt();
+                replies.add(HEX.toHexDigits(prefix) + HEX.formatHex(in.readNBytes(Integer.reverseBytes(prefix))));
+            }
+        }
+        return replies;
+    }
+}
