@@ -24,17 +24,14 @@ public final class BatchBuilder {
 
     private final UnsafeBuffer buffer;
     private final BatchChecksum checksum = new BatchChecksum();
-    private final UnsafeBuffer keyView = new UnsafeBuffer();
-    private final UnsafeBuffer valueView = new UnsafeBuffer();
+    /** The same memory, as the target of copies from byte buffers. Its limit never changes. */
+    private final ByteBuffer copyTarget;
+
     private @Nullable Compressor compressor;
     private int attributes;
     private boolean isBuilt;
     private int recordCount;
     private int length;
-    private int keyIndex;
-    private int keyLength;
-    private int valueIndex;
-    private int valueLength;
     private long baseTimestamp;
     private long maxTimestamp;
 
@@ -64,6 +61,7 @@ public final class BatchBuilder {
         final ByteBuffer whole = memory.duplicate();
         whole.clear();
         buffer = new UnsafeBuffer(whole);
+        copyTarget = whole.duplicate();
         reset();
     }
 
@@ -183,15 +181,12 @@ public final class BatchBuilder {
      */
     public void append(
             long timestamp, byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
-        if (key != null) {
-            keyView.wrap(key);
-        }
-        if (value != null) {
-            valueView.wrap(value);
-        }
-        keyAt(0, key == null ? -1 : key.length);
-        valueAt(0, value == null ? -1 : value.length);
-        appendRecord(timestamp, headers);
+        final int keyLength = key == null ? -1 : key.length;
+        final int valueLength = value == null ? -1 : value.length;
+        int at = beginRecord(timestamp, keyLength, valueLength, headers);
+        at = putField(at, key, keyLength);
+        at = putField(at, value, valueLength);
+        endRecord(at, timestamp, headers);
     }
 
     /**
@@ -204,10 +199,11 @@ public final class BatchBuilder {
      * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(long timestamp, DirectBuffer value, int valueIndex, int valueLength) {
-        valueView.wrap(value, valueIndex, valueLength);
-        keyAt(0, -1);
-        valueAt(0, valueLength);
-        appendRecord(timestamp, null);
+        if (valueIndex < 0 || valueLength < 0 || valueLength > value.capacity() - valueIndex) {
+            throw new IllegalArgumentException("the value is outside its buffer: index=" + valueIndex + ", length="
+                    + valueLength + ", capacity=" + value.capacity());
+        }
+        append(timestamp, value, 0, -1, valueIndex, valueLength);
     }
 
     /**
@@ -223,26 +219,51 @@ public final class BatchBuilder {
      */
     public void append(
             long timestamp, DirectBuffer source, int keyIndex, int keyLength, int valueIndex, int valueLength) {
-        keyView.wrap(source);
-        valueView.wrap(source);
-        keyAt(keyIndex, keyLength);
-        valueAt(valueIndex, valueLength);
-        appendRecord(timestamp, null);
+        int at = beginRecord(timestamp, keyLength, valueLength, null);
+        at = putField(at, source, keyIndex, keyLength);
+        at = putField(at, source, valueIndex, valueLength);
+        endRecord(at, timestamp, null);
     }
 
-    private void keyAt(int index, int bytes) {
-        keyIndex = index;
-        keyLength = bytes;
+    /**
+     * Adds a record whose key and value are the remaining bytes of two buffers. Their positions do not change.
+     *
+     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param key bytes, or null
+     * @param value bytes, or null: a tombstone
+     * @param headers copied, or null for none
+     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     */
+    public void appendBuffers(
+            long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, @Nullable RecordHeaders headers) {
+        final int keyLength = key == null ? -1 : key.remaining();
+        final int valueLength = value == null ? -1 : value.remaining();
+        int at = beginRecord(timestamp, keyLength, valueLength, headers);
+        at = putField(at, key, keyLength);
+        at = putField(at, value, valueLength);
+        endRecord(at, timestamp, headers);
     }
 
-    private void valueAt(int index, int bytes) {
-        valueIndex = index;
-        valueLength = bytes;
+    /**
+     * Adds a record whose key and value are two whole buffers, from index 0 to their capacity.
+     *
+     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param key bytes, or null
+     * @param value bytes, or null: a tombstone
+     * @param headers copied, or null for none
+     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     */
+    public void appendBuffers(
+            long timestamp, @Nullable DirectBuffer key, @Nullable DirectBuffer value, @Nullable RecordHeaders headers) {
+        final int keyLength = key == null ? -1 : key.capacity();
+        final int valueLength = value == null ? -1 : value.capacity();
+        int at = beginRecord(timestamp, keyLength, valueLength, headers);
+        at = putField(at, key, 0, keyLength);
+        at = putField(at, value, 0, valueLength);
+        endRecord(at, timestamp, headers);
     }
 
-    private void appendRecord(long timestamp, @Nullable RecordHeaders headers) {
-        final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
-        final int headersCount = headers == null ? 0 : headers.count();
+    private void checkAppend(long timestamp, int keyLength, int valueLength, int headersBytes) {
         if (isBuilt) {
             throw new IllegalStateException("the batch was built: recordCount=" + recordCount
                     + "; reset the builder before the first record of the next batch");
@@ -257,42 +278,87 @@ public final class BatchBuilder {
                     + ", valueLength=" + valueLength + ", headersBytes=" + headersBytes
                     + "; build this batch and begin another");
         }
+    }
+
+    /** Writes the fields before the key and returns their end. The record counts only after {@link #endRecord}. */
+    private int beginRecord(long timestamp, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
+        checkAppend(timestamp, keyLength, valueLength, headers == null ? 0 : headers.sizeInBytes());
         if (recordCount == 0) {
             baseTimestamp = timestamp;
-            maxTimestamp = timestamp;
         }
         final long timestampDelta = timestamp - baseTimestamp;
         final int body = 1
-                + Varint.sizeOf(timestampDelta)
-                + Varint.sizeOf(recordCount)
-                + Varint.sizeOf(keyLength)
+                + varintSize(timestampDelta)
+                + varintSize(recordCount)
+                + varintSize(keyLength)
                 + Math.max(keyLength, 0)
-                + Varint.sizeOf(valueLength)
+                + varintSize(valueLength)
                 + Math.max(valueLength, 0)
-                + Varint.sizeOf(headersCount)
-                + headersBytes;
-        int at = Varint.putInt(buffer, length, body);
-        buffer.putByte(at++, (byte) 0);
-        at = Varint.putLong(buffer, at, timestampDelta);
-        at = Varint.putInt(buffer, at, recordCount);
-        at = putField(at, keyView, keyIndex, keyLength);
-        at = putField(at, valueView, valueIndex, valueLength);
-        at = Varint.putInt(buffer, at, headersCount);
-        if (headers != null) {
-            buffer.putBytes(at, headers.buffer(), 0, headersBytes);
+                + (headers == null ? 1 : varintSize(headers.count()) + headers.sizeInBytes());
+        final int at = putVarint(length, body);
+        buffer.putByte(at, (byte) 0);
+        return putVarint(putVarint(at + 1, timestampDelta), recordCount);
+    }
+
+    private void endRecord(int at, long timestamp, @Nullable RecordHeaders headers) {
+        if (headers == null) {
+            length = putVarint(at, 0);
+        } else {
+            final int start = putVarint(at, headers.count());
+            buffer.putBytes(start, headers.buffer(), 0, headers.sizeInBytes());
+            length = start + headers.sizeInBytes();
         }
-        length = at + headersBytes;
         recordCount++;
         maxTimestamp = Math.max(maxTimestamp, timestamp);
     }
 
-    private int putField(int at, DirectBuffer source, int index, int fieldLength) {
-        final int start = Varint.putInt(buffer, at, fieldLength);
-        if (fieldLength <= 0) {
+    private int putField(int at, byte @Nullable [] source, int fieldLength) {
+        final int start = putVarint(at, fieldLength);
+        if (source == null || fieldLength <= 0) {
+            return start;
+        }
+        buffer.putBytes(start, source, 0, fieldLength);
+        return start + fieldLength;
+    }
+
+    private int putField(int at, @Nullable ByteBuffer source, int fieldLength) {
+        final int start = putVarint(at, fieldLength);
+        if (source == null || fieldLength <= 0) {
+            return start;
+        }
+        copyTarget.put(start, source, source.position(), fieldLength);
+        return start + fieldLength;
+    }
+
+    private int putField(int at, @Nullable DirectBuffer source, int index, int fieldLength) {
+        final int start = putVarint(at, fieldLength);
+        if (source == null || fieldLength <= 0) {
             return start;
         }
         buffer.putBytes(start, source, index, fieldLength);
         return start + fieldLength;
+    }
+
+    private static int varintSize(long value) {
+        final long zigZag = (value << 1) ^ (value >> 63);
+        if (zigZag >>> 7 == 0) {
+            return 1;
+        }
+        return zigZag >>> 14 == 0 ? 2 : Varint.sizeOf(value);
+    }
+
+    /** Nearly all varints of a record take one or two bytes, which are written with one store. */
+    private int putVarint(int at, long value) {
+        final long zigZag = (value << 1) ^ (value >> 63);
+        if (zigZag >>> 7 == 0) {
+            buffer.putByte(at, (byte) zigZag);
+            return at + 1;
+        }
+        if (zigZag >>> 14 == 0) {
+            buffer.putShort(at, (short) (((zigZag | 0x80) << 8) | (zigZag >>> 7)), BIG_ENDIAN);
+            return at + 2;
+        }
+        return Varint.putLong(buffer, at, value);
     }
 
     /**
