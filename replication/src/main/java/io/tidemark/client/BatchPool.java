@@ -57,8 +57,9 @@ final class BatchPool {
             if (made == batchesMax) {
                 return null;
             }
+            final ProducerBatch allocated = new ProducerBatch(batchBytes, codec);
             made++;
-            return new ProducerBatch(batchBytes, codec);
+            return allocated;
         } finally {
             lock.unlock();
         }
@@ -111,7 +112,8 @@ final class BatchPool {
                 batch.free();
             } else {
                 free.addFirst(batch);
-                returned.signal();
+                // All: one batch may have room for the records of every waiter.
+                returned.signalAll();
             }
         } finally {
             lock.unlock();

@@ -17,6 +17,8 @@ import java.util.List;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The way to one lane of a broker: a connection that is made when it is needed and made again after a pause when it
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * </table>
  */
 final class BrokerLink implements ConnectionHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerLink.class);
     private static final long PAUSE_MIN_NS = 20_000_000L;
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
     private static final int CORRELATION_ID_INDEX = 8;
@@ -327,6 +330,14 @@ final class BrokerLink implements ConnectionHandler {
     @Override
     public void onClosed(Connection closed, @Nullable Throwable cause) {
         if (closed == connection) {
+            if (cause instanceof WireFormatException && !lastFailure.equals(cause.getMessage())) {
+                LOG.warn(
+                        "closed a connection after a malformed reply: address={}, cause={}",
+                        address,
+                        cause.getMessage());
+            } else if (cause != null) {
+                LOG.debug("a connection failed: address={}", address, cause);
+            }
             lost(cause == null ? "connection closed by the broker" : String.valueOf(cause.getMessage()));
         }
     }

@@ -91,6 +91,8 @@ final class ClientAgent implements Agent, IdleStrategy {
     private volatile @Nullable Transport transport;
     private volatile @Nullable Thread thread;
     private volatile @Nullable TidemarkException ended;
+    private volatile boolean stopping;
+    private boolean interruptLogged;
     private @Nullable Context context;
     private @Nullable Throwable failure;
     private long deadlinesAtNs;
@@ -172,6 +174,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             work += sender.tick(nowNs);
             idleNs = Math.min(idleNs, sender.idleNs(nowNs));
         }
+        producers.removeIf(ClientProducer::finishInterruptedClose);
         for (int i = 0; i < consumers.size(); i++) {
             work += consumers.get(i).fetcher().tick(nowNs);
             idleNs = Math.min(idleNs, consumers.get(i).fetcher().idleNs());
@@ -218,6 +221,27 @@ final class ClientAgent implements Agent, IdleStrategy {
         failure = cause;
     }
 
+    /** Asks the client's thread to end. Any thread. */
+    void requestStop() {
+        stopping = true;
+        wakeUp();
+    }
+
+    boolean isStopping() {
+        return stopping;
+    }
+
+    /**
+     * Clears an interrupt of the client's thread, which all users of the client share. While the client stops, the
+     * interrupt stays, to release callbacks that block.
+     */
+    void clearInterrupt() {
+        if (!stopping && Thread.interrupted() && !interruptLogged) {
+            interruptLogged = true;
+            LOG.warn("the client's thread was interrupted and ignores it; use Client.close() to stop it");
+        }
+    }
+
     private TidemarkException whyClosed() {
         final Throwable cause = failure;
         return cause == null
@@ -261,7 +285,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private static void finish(Runnable ending) {
         try {
             ending.run();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             LOG.error("a part of the client could not be ended", e);
         }
     }
@@ -378,7 +402,10 @@ final class ClientAgent implements Agent, IdleStrategy {
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, "interrupted while waiting", e);
+                throw new TidemarkException(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        "interrupted while waiting; a request that was made may still take effect",
+                        e);
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof TidemarkException failure) {
                     throw failure;
@@ -460,6 +487,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         if (ended != null) {
             return;
         }
+        final boolean wasInterrupted = Thread.interrupted();
         try {
             inspect(() -> {
                 ending.run();
@@ -468,6 +496,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         } catch (ClientClosedException e) {
             // The client ended meanwhile, and everything with it: that is what was wanted.
             ended = e;
+        } catch (TidemarkException interrupted) {
+            LOG.debug("close was interrupted; the client's thread finishes it", interrupted);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

@@ -137,6 +137,13 @@ final class ClientConsumer implements Consumer {
                 return position;
             }
             if (!chunks.await(seen, clock, deadlineNs)) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new TidemarkException(
+                            ErrorCode.REQUEST_TIMED_OUT,
+                            "interrupted while waiting for a position: topic=" + partition.topic() + ", partition="
+                                    + partition.partition(),
+                            null);
+                }
                 throw new TidemarkException(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "the start of a partition is not known in time: topic=" + partition.topic() + ", partition="

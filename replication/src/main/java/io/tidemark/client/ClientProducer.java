@@ -3,13 +3,16 @@ package io.tidemark.client;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.wire.ErrorCode;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +24,15 @@ final class ClientProducer implements Producer {
     /** Bytes of a batch before its first record. */
     private static final int BATCH_HEADER_BYTES = 61;
 
+    /** In place of a partition: the key selects it. Not an int, so that no caller's partition is mistaken for it. */
+    private static final long BY_KEY = Long.MIN_VALUE;
+
+    /** In place of the hash of a key, which can be any int. */
+    private static final long NO_HASH = Long.MIN_VALUE;
+
     private final ProducerConfig config;
     private final ClientAgent agent;
+    private final Metadata metadata;
     private final NanoClock clock;
     private final EpochClock epochClock;
     private final BatchPool pool;
@@ -39,6 +49,7 @@ final class ClientProducer implements Producer {
 
     private final Condition completed = flushLock.newCondition();
     private volatile boolean closed;
+    private volatile boolean closeInterrupted;
     private volatile @Nullable TidemarkException ended;
 
     /**
@@ -50,6 +61,7 @@ final class ClientProducer implements Producer {
     ClientProducer(ProducerConfig config, ClientAgent.Context context) {
         this.config = config;
         this.agent = context.agent();
+        this.metadata = context.metadata();
         this.clock = context.clock();
         this.epochClock = context.epochClock();
         // One codec for all batches: they are built, and so compressed, by the client's thread.
@@ -71,38 +83,22 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value) {
-        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
-        route(topic, key, value, null, future);
-        return future;
-    }
-
-    @Override
-    public CompletableFuture<RecordPosition> send(
-            String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
-        route(topic, key, value, headers, future);
-        return future;
-    }
-
-    @Override
-    public CompletableFuture<RecordPosition> send(
-            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
-        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
-        put(topic, partition, key, value, null, future);
-        return future;
-    }
-
-    @Override
-    public CompletableFuture<RecordPosition> send(
-            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
-        put(topic, partition, key, value, headers, future);
+        final SendFuture future = new SendFuture();
+        append(topic, BY_KEY, key, value, null, future);
         return future;
     }
 
     @Override
     public void send(String topic, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
-        route(topic, key, value, null, callback);
+        append(topic, BY_KEY, key, value, null, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
+        final SendFuture future = new SendFuture();
+        append(topic, BY_KEY, key, value, headers, future);
+        return future;
     }
 
     @Override
@@ -112,13 +108,29 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             RecordHeaders headers,
             SendCallback callback) {
-        route(topic, key, value, headers, callback);
+        append(topic, BY_KEY, key, value, headers, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
+        final SendFuture future = new SendFuture();
+        append(topic, partition, key, value, null, future);
+        return future;
     }
 
     @Override
     public void send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
-        put(topic, partition, key, value, null, callback);
+        append(topic, partition, key, value, null, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
+        final SendFuture future = new SendFuture();
+        append(topic, partition, key, value, headers, future);
+        return future;
     }
 
     @Override
@@ -129,98 +141,194 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             RecordHeaders headers,
             SendCallback callback) {
-        put(topic, partition, key, value, headers, callback);
+        append(topic, partition, key, value, headers, callback);
     }
 
-    private void route(
+    @Override
+    public void sendBuffer(
             String topic,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
-            Object completion) {
-        final TopicQueues queues = queues(topic, sizeBound(key, value, headers), completion);
-        if (queues != null) {
-            append(queues.select(agent.view(), key), key, value, headers, completion);
-        }
+            OffsetCallback callback) {
+        append(topic, BY_KEY, key, value, headers, callback);
     }
 
-    private void put(
+    @Override
+    public void sendBuffer(
             String topic,
             int partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, partition, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, BY_KEY, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, partition, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        appendRange(topic, BY_KEY, value, index, length, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        appendRange(topic, partition, value, index, length, callback);
+    }
+
+    private void append(
+            String topic,
+            long partition,
             byte @Nullable [] key,
             byte @Nullable [] value,
             @Nullable RecordHeaders headers,
-            Object completion) {
-        final TopicQueues queues = queues(topic, sizeBound(key, value, headers), completion);
-        if (queues != null) {
-            append(queues.explicit(agent.view(), partition), key, value, headers, completion);
-        }
-    }
-
-    private static long sizeBound(byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
-        return BATCH_HEADER_BYTES
-                + BatchBuilder.sizeBound(key == null ? -1 : key.length, value == null ? -1 : value.length)
-                + (headers == null ? 0 : headers.sizeInBytes());
-    }
-
-    private @Nullable TopicQueues queues(String topic, long size, Object completion) {
-        checkOpen();
-        if (size > config.batchBytes()) {
-            throw new IllegalArgumentException("record too large: topic=" + topic + ", sizeBytes=" + size
-                    + ", batchBytes=" + config.batchBytes() + "; raise batchBytes or send less in one record");
-        }
-        final TopicQueues known = topics.get(topic);
-        if (known != null) {
-            return known;
-        }
-        try {
-            agent.awaitTopic(topic, blockTimeoutNs);
-        } catch (UnknownTopicException e) {
-            failOne(completion, e);
-            return null;
-        }
-        return topics.computeIfAbsent(topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs));
-    }
-
-    @SuppressWarnings("unchecked")
-    private static void failOne(Object completion, TidemarkException failure) {
-        if (completion instanceof SendCallback callback) {
-            callback.onDone(null, failure);
-        } else {
-            ((CompletableFuture<RecordPosition>) completion).completeExceptionally(failure);
+            OffsetCallback callback) {
+        final int bytes = checkRecord(topic, key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
         }
     }
 
     private void append(
-            PartitionQueue queue,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
+            String topic,
+            long partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
-            Object completion) {
-        final long nowNs = clock.nanoTime();
-        final long timestamp = epochClock.time();
-        long deadlineNs = 0;
-        boolean waited = false;
-        while (true) {
-            switch (queue.append(nowNs, timestamp, key, value, headers, completion)) {
-                case YES -> {
-                    return;
-                }
-                case YES_WAKE -> {
-                    sender.list(queue);
-                    agent.wakeUp();
-                    return;
-                }
-                case CLOSED -> throw closedException();
-                case NO_MEMORY -> {
-                    if (!waited) {
-                        waited = true;
-                        deadlineNs = Deadlines.after(nowNs, blockTimeoutNs);
-                        agent.wakeUp();
-                    }
-                    awaitMemory(queue, deadlineNs);
-                }
+            OffsetCallback callback) {
+        final int bytes =
+                checkRecord(topic, key == null ? 0 : key.remaining(), value == null ? 0 : value.remaining(), headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.appendBuffers(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
             }
+        }
+    }
+
+    private void append(
+            String topic,
+            long partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes =
+                checkRecord(topic, key == null ? 0 : key.capacity(), value == null ? 0 : value.capacity(), headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.appendBuffers(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    private void appendRange(
+            String topic, long partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        // The host may have turned Agrona's bounds checks off.
+        Objects.checkFromIndexSize(index, length, value.capacity());
+        final int bytes = checkRecord(topic, 0, length, null);
+        final PartitionQueue queue = route(topic, partition, NO_HASH, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, value, index, length);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
+    private int checkRecord(String topic, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
+        checkOpen();
+        final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
+        final long size = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(keyLength, valueLength) + headersBytes;
+        if (size > config.batchBytes()) {
+            throw new IllegalArgumentException("record too large: topic=" + topic + ", sizeBytes=" + size
+                    + ", batchBytes=" + config.batchBytes() + "; raise batchBytes or send less in one record");
+        }
+        return keyLength + valueLength + headersBytes;
+    }
+
+    /** The queue for a record, or null if the topic is unknown, which the callback has then been told. */
+    private @Nullable PartitionQueue route(String topic, long partition, long keyHash, OffsetCallback callback) {
+        Objects.requireNonNull(callback, "callback");
+        TopicQueues queues = topics.get(topic);
+        if (queues == null) {
+            try {
+                agent.awaitTopic(topic, blockTimeoutNs);
+            } catch (UnknownTopicException e) {
+                callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
+                return null;
+            }
+            queues = topics.computeIfAbsent(topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs));
+        }
+        final ClusterView view = metadata.view();
+        if (partition != BY_KEY) {
+            return queues.explicit(view, (int) partition);
+        }
+        return keyHash == NO_HASH ? queues.next(view) : queues.byKeyHash(view, (int) keyHash);
+    }
+
+    /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
+    private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes) {
+        BatchBuilder batch = queue.beginAppend(contentBytes, clock);
+        if (batch != null) {
+            return batch;
+        }
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
+        agent.wakeUp();
+        do {
+            awaitMemory(queue, deadlineNs);
+            batch = queue.beginAppend(contentBytes, clock);
+        } while (batch == null);
+        return batch;
+    }
+
+    private void endAppend(PartitionQueue queue, OffsetCallback callback) {
+        if (queue.endAppend(callback)) {
+            sender.onNewBatch(queue);
         }
     }
 
@@ -232,6 +340,9 @@ final class ClientProducer implements Producer {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            checkOpen();
+            throw new BackPressureException("interrupted while waiting for memory: topic=" + queue.topic()
+                    + ", partition=" + queue.partition() + "; the record was not sent");
         }
         checkOpen();
         throw new BackPressureException("no memory for a record in time: topic=" + queue.topic() + ", partition="
@@ -272,7 +383,8 @@ final class ClientProducer implements Producer {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, "interrupted while flushing", e);
+            throw new TidemarkException(
+                    ErrorCode.REQUEST_TIMED_OUT, "interrupted while flushing; the records are still being sent", e);
         } finally {
             flushLock.unlock();
             sender.flushers().decrementAndGet();
@@ -306,8 +418,25 @@ final class ClientProducer implements Producer {
         }
         closed = true;
         // Whoever closes it a second time meanwhile waits as well: nothing is completed after a close has returned.
-        flush();
+        try {
+            flush();
+        } catch (TidemarkException interrupted) {
+            // Never decremented: the remaining batches must not linger.
+            sender.flushers().incrementAndGet();
+            closeInterrupted = true;
+            agent.wakeUp();
+            throw interrupted;
+        }
         agent.remove(this);
+    }
+
+    /** Finishes an interrupted close once all records are completed, and then returns true. The client's thread. */
+    boolean finishInterruptedClose() {
+        if (!closeInterrupted || !sender.isIdle()) {
+            return false;
+        }
+        end(closedException());
+        return true;
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import java.util.concurrent.Executors;
+import io.tidemark.transport.NettyTransport;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,15 +14,14 @@ import org.slf4j.LoggerFactory;
 final class ClientThread {
     private static final Logger LOG = LoggerFactory.getLogger(ClientThread.class);
     private static final long PATIENCE_MS = TimeUnit.SECONDS.toMillis(1);
+    private static final int STOP_ATTEMPTS = 8;
 
     private final ClientAgent agent;
     private final Thread thread;
-    private volatile boolean isStopped;
 
     private ClientThread(ClientAgent agent) {
         this.agent = agent;
-        this.thread = Executors.defaultThreadFactory().newThread(this::run);
-        thread.setName(agent.roleName());
+        this.thread = NettyTransport.newThread(agent.roleName(), this::run);
         thread.setDaemon(true);
     }
 
@@ -41,12 +40,9 @@ final class ClientThread {
     private void run() {
         try {
             agent.onStart();
-            // The interrupt is taken, so that closing the agent does not meet it.
-            while (!Thread.interrupted() && !isStopped) {
+            while (!agent.isStopping()) {
+                agent.clearInterrupt();
                 agent.idle(agent.doWork());
-            }
-            if (!isStopped) {
-                failed(new IllegalStateException("its thread was interrupted by somebody else"));
             }
         } catch (Throwable thrown) {
             failed(thrown);
@@ -64,24 +60,33 @@ final class ClientThread {
     }
 
     private void failed(Throwable cause) {
-        LOG.error("the client's thread ended; the client is of no use any more: close it and connect again", cause);
         agent.failed(cause);
+        LOG.error("the client's thread ended; the client is of no use any more: close it and connect again", cause);
     }
 
     /**
-     * Ends the agent and waits for its thread, which is interrupted when it is held up, as by a callback. Whoever is
-     * interrupted himself waits no longer.
+     * Ends the agent and waits a few seconds at most for its thread, which is interrupted if a callback blocks it. An
+     * interrupt of the caller does not shorten the wait and is not passed on.
      */
     void stop() {
-        isStopped = true;
-        try {
-            thread.join(PATIENCE_MS);
-            while (thread.isAlive()) {
-                thread.interrupt();
+        agent.requestStop();
+        boolean interrupted = false;
+        int attempts = 0;
+        while (thread.isAlive() && attempts < STOP_ATTEMPTS) {
+            try {
                 thread.join(PATIENCE_MS);
+                thread.interrupt();
+                attempts++;
+            } catch (InterruptedException e) {
+                interrupted = true;
             }
-        } catch (InterruptedException e) {
-            thread.interrupt();
+        }
+        if (thread.isAlive()) {
+            final Throwable where = new IllegalStateException("stack of the client's thread");
+            where.setStackTrace(thread.getStackTrace());
+            LOG.warn("the client's thread is blocked, probably in a callback; it ends when that returns", where);
+        }
+        if (interrupted) {
             Thread.currentThread().interrupt();
         }
     }

@@ -42,7 +42,7 @@ public interface Consumer extends AutoCloseable {
      * Waits for records and returns those that are there, copied.
      *
      * @param timeout longest wait; zero returns what is there
-     * @return records, per partition in order of their offsets; empty if none came in time
+     * @return records, per partition in order of their offsets; empty if none came in time or the wait was interrupted
      * @throws OffsetOutOfRangeException if a position is outside the log; seek to go on
      * @throws RecordsLostException if records that were handed over are lost; seek to go on
      * @throws TidemarkException if a partition cannot be read for a reason that stays

@@ -1,16 +1,17 @@
 package io.tidemark.client;
 
-import io.tidemark.log.RecordHeaders;
+import io.tidemark.log.BatchBuilder;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
+import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The records of one producer for one partition: those that application threads collect, and the window of batches that
  * are under way.
  *
- * <p><b>Threading:</b> {@link #append} and what it touches is for any thread, under a lock; the window belongs to the
+ * <p><b>Threading:</b> appending is for any thread, under a lock; the window belongs to the
  * client's thread. A lock, because a record must be in its batch, and the batch's place in the order fixed, when a
  * send returns: a command per record to the client's thread would cost far more than the few dozen nanoseconds that
  * it is held. Nothing is called out of it.
@@ -19,28 +20,22 @@ final class PartitionQueue {
     /** Batches of one partition under way at once; brokers remember as many of a producer. */
     static final int WINDOW_MAX = 5;
 
-    /** Outcome of an append. */
-    enum Appended {
-        /** The record is in a batch that the client's thread knows of. */
-        YES,
-        /** The record is in a batch, and the client's thread should look. */
-        YES_WAKE,
-        /** There is no memory now. */
-        NO_MEMORY,
-        /** The producer is closed. */
-        CLOSED
-    }
-
     private final String topic;
     private final int partition;
     private final BatchPool pool;
     private final long deliveryTimeoutNs;
 
-    private final ReentrantLock lock = new ReentrantLock();
+    private final AppendLock lock = new AppendLock();
     private final ArrayDeque<ProducerBatch> ready = new ArrayDeque<>();
     private @Nullable ProducerBatch open;
     private long appendedCount;
     private boolean closed;
+
+    /** Whether there is an open or ready batch. Written under the lock, so that the sender can look without it. */
+    private volatile boolean hasBatches;
+
+    private volatile boolean windowFull;
+    private @Nullable PartitionQueue nextListed;
 
     /** Set while the queue is in, or on its way to, the sender's list. */
     private final AtomicBoolean listed = new AtomicBoolean();
@@ -86,82 +81,99 @@ final class PartitionQueue {
     }
 
     /**
-     * Puts a record into a batch if there is memory. Any thread.
+     * Locks the queue and finds room for one record. Any thread.
      *
-     * @param nowNs now
-     * @param timestamp of the record
-     * @param key or null
-     * @param value or null
-     * @param headers or null
-     * @param completion who hears of its outcome
-     * @return what happened
+     * @param contentBytes size of key, value and headers; the record fits into an empty batch
+     * @param clock read only when a batch is begun
+     * @return the builder to append the record to, after which {@link #endAppend} must be called in any case; null,
+     *     with the queue unlocked, if there is no memory or the queue is closed
      */
-    Appended append(
-            long nowNs,
-            long timestamp,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            @Nullable RecordHeaders headers,
-            Object completion) {
-        final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
-        final int keyLength = key == null ? -1 : key.length;
-        final int valueLength = value == null ? -1 : value.length;
+    @Nullable
+    BatchBuilder beginAppend(int contentBytes, NanoClock clock) {
+        BatchBuilder builder = null;
         lock.lock();
         try {
             if (closed) {
-                return Appended.CLOSED;
+                return null;
             }
             ProducerBatch batch = open;
-            if (batch != null && batch.hasRoomFor(keyLength, valueLength, headersBytes)) {
-                batch.append(timestamp, key, value, headers, completion);
-                appendedCount++;
-                return Appended.YES;
+            if (batch == null || !batch.hasRoomFor(contentBytes)) {
+                batch = openNext(clock.nanoTime());
             }
-            if (batch != null) {
-                ready.addLast(batch);
-                open = null;
+            builder = batch == null ? null : batch.beginAppend();
+            return builder;
+        } finally {
+            if (builder == null) {
+                lock.unlock();
             }
-            batch = pool.tryAcquire();
-            if (batch == null) {
-                return Appended.NO_MEMORY;
-            }
+        }
+    }
+
+    private @Nullable ProducerBatch openNext(long nowNs) {
+        if (open != null) {
+            ready.addLast(open);
+            open = null;
+        }
+        final ProducerBatch batch = pool.tryAcquire();
+        if (batch != null) {
             batch.begin(nowNs, Deadlines.after(nowNs, deliveryTimeoutNs));
-            batch.append(timestamp, key, value, headers, completion);
-            appendedCount++;
             open = batch;
-            return Appended.YES_WAKE;
+        }
+        return batch;
+    }
+
+    /**
+     * Unlocks the queue after {@link #beginAppend}.
+     *
+     * @param callback of the record; dropped if no record was appended
+     * @return whether the record is the first of its batch, which the sender must be told of
+     */
+    boolean endAppend(OffsetCallback callback) {
+        try {
+            final ProducerBatch batch = Objects.requireNonNull(open);
+            if (batch.endAppend(callback)) {
+                appendedCount++;
+                if (batch.recordCount() == 1) {
+                    hasBatches = true;
+                    return true;
+                }
+            } else if (batch.recordCount() == 0) {
+                open = null;
+                pool.giveBack(batch);
+            }
+            return false;
         } finally {
             lock.unlock();
         }
     }
 
+    /** Whether the sender takes no batch until it has completed one, so that waking it is useless. Any thread. */
+    boolean isWindowFull() {
+        return windowFull;
+    }
+
     /**
-     * Takes the next batch to be sent.
+     * Takes the next batch to be sent, for the window.
      *
      * @param createdUntilNs a batch that is not full is taken if its first record came at or before this moment
      * @return null if none is due
      */
     @Nullable
     ProducerBatch take(long createdUntilNs) {
+        if (!hasBatches) {
+            return null;
+        }
         lock.lock();
         try {
-            final ProducerBatch full = ready.pollFirst();
-            if (full != null) {
-                return full;
-            }
-            final ProducerBatch batch = open;
-            if (batch != null && createdUntilNs - batch.createdNs() >= 0) {
-                open = null;
-                return batch;
-            }
-            return null;
+            final boolean due = !ready.isEmpty() || (open != null && createdUntilNs - open.createdNs() >= 0);
+            return due ? takeFirst() : null;
         } finally {
             lock.unlock();
         }
     }
 
     /**
-     * Takes the next batch if its time is over.
+     * Takes the next batch, for the window, if its time is over.
      *
      * @param nowNs now
      * @param all whether the time does not matter, since nothing can be sent any more
@@ -171,19 +183,22 @@ final class PartitionQueue {
     ProducerBatch takeExpired(long nowNs, boolean all) {
         lock.lock();
         try {
-            final ProducerBatch full = ready.peekFirst();
-            if (full != null) {
-                return all || Deadlines.passed(nowNs, full.deadlineNs()) ? ready.pollFirst() : null;
-            }
-            final ProducerBatch batch = open;
-            if (batch != null && (all || Deadlines.passed(nowNs, batch.deadlineNs()))) {
-                open = null;
-                return batch;
-            }
-            return null;
+            final ProducerBatch first = ready.isEmpty() ? open : ready.peekFirst();
+            return first != null && (all || Deadlines.passed(nowNs, first.deadlineNs())) ? takeFirst() : null;
         } finally {
             lock.unlock();
         }
+    }
+
+    private @Nullable ProducerBatch takeFirst() {
+        ProducerBatch first = ready.pollFirst();
+        if (first == null) {
+            first = open;
+            open = null;
+        }
+        hasBatches = open != null || !ready.isEmpty();
+        windowFull = window.size() + 1 >= WINDOW_MAX;
+        return first;
     }
 
     /** Refuses further records. */
@@ -234,21 +249,22 @@ final class PartitionQueue {
      * @return false if the queue must stay
      */
     boolean unlist() {
-        if (!window.isEmpty() || !isCollectedEmpty()) {
+        if (!window.isEmpty() || hasBatches) {
             return false;
         }
         listed.set(false);
         // A record that came before the flag was cleared found it set and told nobody.
-        return isCollectedEmpty() || !listed.compareAndSet(false, true);
+        return !hasBatches || !listed.compareAndSet(false, true);
     }
 
-    private boolean isCollectedEmpty() {
-        lock.lock();
-        try {
-            return open == null && ready.isEmpty();
-        } finally {
-            lock.unlock();
-        }
+    /** The link of the sender's stack of newly listed queues. Written by the thread that won {@link #list}. */
+    @Nullable
+    PartitionQueue nextListed() {
+        return nextListed;
+    }
+
+    void nextListed(@Nullable PartitionQueue next) {
+        nextListed = next;
     }
 
     /**
@@ -310,5 +326,6 @@ final class PartitionQueue {
     void completed(int count) {
         final long before = completedCount;
         completedCount = before + count;
+        windowFull = false;
     }
 }

@@ -1,7 +1,11 @@
 package io.tidemark.client;
 
 import io.tidemark.log.RecordHeaders;
+import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +24,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Key, value and headers are copied before a send returns. Memory for records under way is bounded ({@link
  * ProducerConfig#bufferBytes()}): when it is used up a send waits, at most {@link ProducerConfig#blockTimeout()}, and
  * then throws {@link BackPressureException}; called from a callback on the client's thread it throws at once.
+ *
+ * <p>The producers of a {@link Client} copy the buffers of {@code sendBuffer} straight into the batch. The default
+ * methods, which serve other implementations, copy them to arrays first.
+ *
+ * <p>An interrupt ends only the wait of the interrupted call, and the interrupt status stays set. Neither an interrupt
+ * nor cancelling a future withdraws a record that a send has accepted.
  */
 public interface Producer extends AutoCloseable {
     /**
@@ -128,6 +138,224 @@ public interface Producer extends AutoCloseable {
             SendCallback callback);
 
     /**
+     * As {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
+     *
+     * @param topic name
+     * @param key its remaining bytes, or null; position and limit do not change
+     * @param value its remaining bytes, or null; position and limit do not change
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic, @Nullable ByteBuffer key, @Nullable ByteBuffer value, OffsetCallback callback) {
+        sendBuffer(topic, key, value, null, callback);
+    }
+
+    /**
+     * As {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     *
+     * @param topic name
+     * @param key its remaining bytes, or null; position and limit do not change
+     * @param value its remaining bytes, or null; position and limit do not change
+     * @param headers or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        send(
+                topic,
+                copy(key),
+                copy(value),
+                headers == null ? new RecordHeaders() : headers,
+                adapt(topic, -1, callback));
+    }
+
+    /**
+     * As {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
+     *
+     * @param topic name
+     * @param partition from 0
+     * @param key its remaining bytes, or null; position and limit do not change
+     * @param value its remaining bytes, or null; position and limit do not change
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            OffsetCallback callback) {
+        sendBuffer(topic, partition, key, value, null, callback);
+    }
+
+    /**
+     * As {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     *
+     * @param topic name
+     * @param partition from 0
+     * @param key its remaining bytes, or null; position and limit do not change
+     * @param value its remaining bytes, or null; position and limit do not change
+     * @param headers or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        send(
+                topic,
+                partition,
+                copy(key),
+                copy(value),
+                headers == null ? new RecordHeaders() : headers,
+                adapt(topic, partition, callback));
+    }
+
+    /**
+     * As {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
+     *
+     * @param topic name
+     * @param key its bytes from index 0 to its capacity, or null
+     * @param value its bytes from index 0 to its capacity, or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic, @Nullable DirectBuffer key, @Nullable DirectBuffer value, OffsetCallback callback) {
+        sendBuffer(topic, key, value, null, callback);
+    }
+
+    /**
+     * As {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     *
+     * @param topic name
+     * @param key its bytes from index 0 to its capacity, or null
+     * @param value its bytes from index 0 to its capacity, or null
+     * @param headers or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        send(
+                topic,
+                copy(key),
+                copy(value),
+                headers == null ? new RecordHeaders() : headers,
+                adapt(topic, -1, callback));
+    }
+
+    /**
+     * As {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
+     *
+     * @param topic name
+     * @param partition from 0
+     * @param key its bytes from index 0 to its capacity, or null
+     * @param value its bytes from index 0 to its capacity, or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            OffsetCallback callback) {
+        sendBuffer(topic, partition, key, value, null, callback);
+    }
+
+    /**
+     * As {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     *
+     * @param topic name
+     * @param partition from 0
+     * @param key its bytes from index 0 to its capacity, or null
+     * @param value its bytes from index 0 to its capacity, or null
+     * @param headers or null
+     * @param callback receives the outcome
+     */
+    default void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        send(
+                topic,
+                partition,
+                copy(key),
+                copy(value),
+                headers == null ? new RecordHeaders() : headers,
+                adapt(topic, partition, callback));
+    }
+
+    /**
+     * Sends part of a buffer, without a key, to the next partition in turn, with no allocation per record.
+     *
+     * @param topic name
+     * @param value buffer that holds the value
+     * @param index of its first byte
+     * @param length in bytes
+     * @param callback receives the outcome
+     * @throws IndexOutOfBoundsException if the range is outside the buffer; the record is not sent
+     */
+    default void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        Objects.checkFromIndexSize(index, length, value.capacity());
+        sendBuffer(topic, null, new UnsafeBuffer(value, index, length), callback);
+    }
+
+    /**
+     * Sends part of a buffer, without a key, to a given partition, with no allocation per record.
+     *
+     * @param topic name
+     * @param partition from 0
+     * @param value buffer that holds the value
+     * @param index of its first byte
+     * @param length in bytes
+     * @param callback receives the outcome
+     * @throws IndexOutOfBoundsException if the range is outside the buffer; the record is not sent
+     */
+    default void sendBuffer(
+            String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        Objects.checkFromIndexSize(index, length, value.capacity());
+        sendBuffer(topic, partition, null, new UnsafeBuffer(value, index, length), callback);
+    }
+
+    private static byte @Nullable [] copy(@Nullable ByteBuffer buffer) {
+        if (buffer == null) {
+            return null;
+        }
+        final byte[] bytes = new byte[buffer.remaining()];
+        buffer.get(buffer.position(), bytes);
+        return bytes;
+    }
+
+    private static byte @Nullable [] copy(@Nullable DirectBuffer buffer) {
+        if (buffer == null) {
+            return null;
+        }
+        final byte[] bytes = new byte[buffer.capacity()];
+        buffer.getBytes(0, bytes);
+        return bytes;
+    }
+
+    private static SendCallback adapt(String topic, int partition, OffsetCallback callback) {
+        return (position, failure) -> callback.onOffset(
+                topic,
+                position == null ? partition : position.partition(),
+                position == null ? RecordPosition.NO_OFFSET : position.offset(),
+                failure);
+    }
+
+    /**
      * Sends what is collected without waiting for linger, and waits until everything sent before this call is
      * completed. Ends within the delivery timeout. Must not be called from a callback.
      */
@@ -139,6 +367,8 @@ public interface Producer extends AutoCloseable {
      * fails with {@link ClientClosedException}.
      *
      * @throws IllegalStateException if it is called from a callback, which it would wait for; nothing is closed then
+     * @throws TidemarkException if the wait is interrupted; the producer then delivers its records and closes in the
+     *     background, and another call waits for that
      */
     @Override
     void close();

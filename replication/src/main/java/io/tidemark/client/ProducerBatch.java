@@ -1,11 +1,10 @@
 package io.tidemark.client;
 
 import io.tidemark.log.BatchBuilder;
-import io.tidemark.log.RecordHeaders;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +29,15 @@ final class ProducerBatch {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ProducerBatch.class);
-    private static final int COMPLETIONS_MIN = 16;
+    private static final int CALLBACKS_MIN = 16;
 
     private final ByteBuffer memory;
     private final BatchBuilder builder;
-    private Object[] completions = new Object[COMPLETIONS_MIN];
+    /** By record. Null repeats the previous callback, which saves the garbage collector's write barrier. */
+    private @Nullable OffsetCallback[] callbacks = new OffsetCallback[CALLBACKS_MIN];
+
+    private @Nullable OffsetCallback lastCallback;
+    private int callbackCount;
     private long createdNs;
     private long deadlineNs;
     private State state = State.TO_SEND;
@@ -73,6 +76,7 @@ final class ProducerBatch {
      */
     void begin(long nowNs, long deadline) {
         builder.reset();
+        callbackCount = 0;
         createdNs = nowNs;
         deadlineNs = deadline;
         state = State.TO_SEND;
@@ -87,39 +91,30 @@ final class ProducerBatch {
         failure = null;
     }
 
-    /**
-     * Whether one more record fits.
-     *
-     * @param keyLength of the key, −1 for none
-     * @param valueLength of the value, −1 for none
-     * @param headersBytes of the headers, 0 for none
-     * @return false if it does not
-     */
-    boolean hasRoomFor(int keyLength, int valueLength, int headersBytes) {
-        return builder.hasRoomFor(keyLength, valueLength, headersBytes);
+    /** Whether one more record fits whose key, value and headers have this size together. */
+    boolean hasRoomFor(int contentBytes) {
+        return builder.hasRoomFor(0, contentBytes);
     }
 
-    /**
-     * Adds a record that fits.
-     *
-     * @param timestamp of it
-     * @param key or null
-     * @param value or null
-     * @param headers or null
-     * @param completion a {@link CompletableFuture} or a {@link SendCallback}
-     */
-    void append(
-            long timestamp,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            @Nullable RecordHeaders headers,
-            Object completion) {
-        final int index = builder.recordCount();
-        builder.append(timestamp, key, value, headers);
-        if (index == completions.length) {
-            completions = Arrays.copyOf(completions, 2 * index);
+    /** The builder to append one record to. Allocates here, so that {@link #endAppend} cannot fail. */
+    BatchBuilder beginAppend() {
+        if (callbackCount == callbacks.length) {
+            callbacks = Arrays.copyOf(callbacks, 2 * callbackCount);
         }
-        completions[index] = completion;
+        return builder;
+    }
+
+    /** Stores the callback of the record just appended. Returns false if the append threw and added no record. */
+    boolean endAppend(OffsetCallback callback) {
+        if (builder.recordCount() == callbackCount) {
+            return false;
+        }
+        if (callback != lastCallback) {
+            callbacks[callbackCount] = callback;
+            lastCallback = callback;
+        }
+        callbackCount++;
+        return true;
     }
 
     /**
@@ -311,34 +306,30 @@ final class ProducerBatch {
      *
      * @param topic name
      * @param partition from 0
+     * @param agent whose thread this is
      */
-    void complete(String topic, int partition) {
-        // A late reply must not find the batch in a new life.
+    void complete(String topic, int partition, ClientAgent agent) {
+        // A late reply must not match the batch after it is reused.
         attempt++;
-        final int count = builder.recordCount();
-        for (int i = 0; i < count; i++) {
-            final Object completion = completions[i];
-            completions[i] = "";
-            final RecordPosition position = failure != null
-                    ? null
-                    : new RecordPosition(topic, partition, baseOffset < 0 ? baseOffset : baseOffset + i);
-            tell(completion, position, failure);
-        }
-    }
-
-    @SuppressWarnings("unchecked")
-    private static void tell(
-            Object completion, @Nullable RecordPosition position, @Nullable TidemarkException failure) {
-        if (completion instanceof SendCallback callback) {
-            try {
-                callback.onDone(position, failure);
-            } catch (RuntimeException | Error e) {
-                LOG.warn("a send callback threw; the client goes on", e);
+        lastCallback = null;
+        OffsetCallback callback = null;
+        for (int i = 0; i < callbackCount; i++) {
+            if (callbacks[i] != null) {
+                callback = callbacks[i];
+                callbacks[i] = null;
             }
-        } else if (position != null) {
-            ((CompletableFuture<RecordPosition>) completion).complete(position);
-        } else if (failure != null) {
-            ((CompletableFuture<RecordPosition>) completion).completeExceptionally(failure);
+            final long offset = baseOffset < 0 ? baseOffset : baseOffset + i;
+            try {
+                Objects.requireNonNull(callback).onOffset(topic, partition, offset, failure);
+            } catch (Throwable thrown) {
+                LOG.warn(
+                        "a send callback threw; the client continues: topic={}, partition={}, offset={}",
+                        topic,
+                        partition,
+                        offset,
+                        thrown);
+            }
+            agent.clearInterrupt();
         }
     }
 }

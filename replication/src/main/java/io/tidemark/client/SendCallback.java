@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * and with none of the client's locks held: it may send again, but must not block.
  */
 @FunctionalInterface
-public interface SendCallback {
+public interface SendCallback extends OffsetCallback {
     /**
      * The outcome is known, or known to stay unknown.
      *
@@ -15,4 +15,9 @@ public interface SendCallback {
      * @param failure why it failed; null if it was put
      */
     void onDone(@Nullable RecordPosition position, @Nullable TidemarkException failure);
+
+    @Override
+    default void onOffset(String topic, int partition, long offset, @Nullable TidemarkException failure) {
+        onDone(failure == null ? new RecordPosition(topic, partition, offset) : null, failure);
+    }
 }

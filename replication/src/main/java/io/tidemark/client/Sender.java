@@ -8,14 +8,14 @@ import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of one producer and settles them. Owned by the client's thread; {@link #list} and the flush counter
- * are for any thread.
+ * Sends the batches of one producer and settles them. Owned by the client's thread; {@link #onNewBatch} and the flush
+ * counter are for any thread.
  *
  * <p>Per partition at most {@link PartitionQueue#WINDOW_MAX} batches are under way. They are completed in the order
  * of sending, and sent again in that order with the sequences that they had: a batch that overtook a lost one is
@@ -35,7 +35,10 @@ final class Sender {
     private final long requestTimeoutNs;
     private final long lingerNs;
     private final ProducerIdentity identity;
-    private final Queue<PartitionQueue> newlyListed = new ConcurrentLinkedQueue<>();
+    private final ClientAgent agent;
+    /** A stack linked through the queues, so that a send allocates no node. */
+    private final AtomicReference<@Nullable PartitionQueue> newlyListed = new AtomicReference<>();
+
     private final AtomicInteger flushers = new AtomicInteger();
     private final List<PartitionQueue> active = new ArrayList<>();
     private final List<ProducerBatch> settled = new ArrayList<>();
@@ -58,6 +61,7 @@ final class Sender {
     Sender(ProducerConfig config, BatchPool pool, ClientAgent.Context context, Runnable onCompleted) {
         this.config = config;
         this.pool = pool;
+        this.agent = context.agent();
         this.links = context.links();
         this.metadata = context.metadata();
         this.calls = context.calls();
@@ -68,14 +72,26 @@ final class Sender {
     }
 
     /**
-     * Puts a queue that has become non-empty into the list. Any thread.
+     * Reports that a queue has a new batch. Any thread.
      *
      * @param queue of this producer
      */
-    void list(PartitionQueue queue) {
+    void onNewBatch(PartitionQueue queue) {
         if (queue.list()) {
-            newlyListed.add(queue);
+            PartitionQueue top;
+            do {
+                top = newlyListed.get();
+                queue.nextListed(top);
+            } while (!newlyListed.compareAndSet(top, queue));
         }
+        if (!queue.isWindowFull()) {
+            agent.wakeUp();
+        }
+    }
+
+    /** Whether every record is completed. */
+    boolean isIdle() {
+        return active.isEmpty() && newlyListed.get() == null;
     }
 
     /**
@@ -95,10 +111,11 @@ final class Sender {
      */
     int tick(long now) {
         nowNs = now;
-        PartitionQueue listed = newlyListed.poll();
+        PartitionQueue listed = newlyListed.get() == null ? null : newlyListed.getAndSet(null);
+        final int end = active.size();
         while (listed != null) {
-            active.add(listed);
-            listed = newlyListed.poll();
+            active.add(end, listed);
+            listed = listed.nextListed();
         }
         if (active.isEmpty()) {
             return 0;
@@ -304,7 +321,7 @@ final class Sender {
         }
         final int count = settled.size();
         for (int i = 0; i < count; i++) {
-            settled.get(i).complete(queue.topic(), queue.partition());
+            settled.get(i).complete(queue.topic(), queue.partition(), agent);
             pool.giveBack(settled.get(i));
         }
         settled.clear();

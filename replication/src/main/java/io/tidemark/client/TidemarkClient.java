@@ -62,6 +62,9 @@ final class TidemarkClient implements Client {
         try {
             return agent.ask(new MetadataCall(Set.of(), 0, deadlineNs));
         } catch (TidemarkException e) {
+            if (e instanceof ClientClosedException || e.getCause() instanceof InterruptedException) {
+                throw e;
+            }
             final String failures = agent.inspect(() -> context.links().failures());
             throw new BrokersUnreachableException("no broker answered: addresses=" + addresses + ", connectTimeoutMs="
                     + config.connectTimeout().toMillis() + ", failures=[" + failures

@@ -2,7 +2,7 @@ package io.tidemark.client;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ final class TopicQueues {
     private final String topic;
     private final BatchPool pool;
     private final long deliveryTimeoutNs;
-    private final AtomicLong turn = new AtomicLong();
+    private final AtomicInteger turn = new AtomicInteger();
     private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
     private volatile @Nullable Choice choice;
 
@@ -30,28 +30,30 @@ final class TopicQueues {
         this.deliveryTimeoutNs = deliveryTimeoutNs;
     }
 
-    /**
-     * The partition that a key selects, or the next one with a leader if there is no key. Counts the turn once, however
-     * often the record must wait for memory.
-     *
-     * @param view what is known
-     * @param key or null
-     * @return its queue
-     */
-    PartitionQueue select(ClusterView view, byte @Nullable [] key) {
+    /** The queue of the partition that a key with this {@link Murmur2} hash selects. */
+    PartitionQueue byKeyHash(ClusterView view, int hash) {
+        final int count = choice(view).partitionCount;
+        if (count == 0) {
+            throw noPartitions();
+        }
+        return queue(Murmur2.partition(hash, count));
+    }
+
+    /** The queue of the next partition in turn that has a leader, or of any partition if none has. */
+    PartitionQueue next(ClusterView view) {
         final Choice known = choice(view);
         if (known.partitionCount == 0) {
             throw noPartitions();
         }
-        if (key != null) {
-            return queue(Murmur2.partition(key, known.partitionCount));
+        if (known.partitionCount == 1) {
+            return queue(0);
         }
-        final long number = turn.getAndIncrement();
-        final List<Integer> candidates = known.withLeader;
+        final int number = turn.getAndIncrement() & Integer.MAX_VALUE;
+        final int led = known.withLeader.size();
         return queue(
-                !candidates.isEmpty()
-                        ? candidates.get((int) Math.floorMod(number, (long) candidates.size()))
-                        : (int) Math.floorMod(number, (long) known.partitionCount));
+                led == 0 || led == known.partitionCount
+                        ? number % known.partitionCount
+                        : known.withLeader.get(number % led));
     }
 
     /**
@@ -78,9 +80,10 @@ final class TopicQueues {
 
     private Choice choice(ClusterView view) {
         final Choice known = choice;
-        if (known != null && known.view == view) {
-            return known;
-        }
+        return known != null && known.view == view ? known : updateChoice(view);
+    }
+
+    private Choice updateChoice(ClusterView view) {
         final TopicDescription description = view.topic(topic);
         final int count = description == null ? 0 : description.partitions().size();
         final List<Integer> withLeader = description == null

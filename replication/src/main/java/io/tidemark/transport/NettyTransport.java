@@ -133,7 +133,14 @@ public final class NettyTransport implements Transport {
         // The read-modify-write is a full fence: what the caller published before is visible to an owner that clears
         // the flag later, so a wake-up that finds the flag set may be left out.
         if (!wakeRequested.getAndSet(true) && !loop.isShuttingDown()) {
-            loop.execute(NettyTransport::awake);
+            try {
+                loop.execute(NettyTransport::awake);
+            } catch (RejectedExecutionException e) {
+                // The owner may have closed the transport since the check, and then needs no wake-up.
+                if (!loop.isShuttingDown()) {
+                    throw e;
+                }
+            }
         }
     }
 
@@ -330,13 +337,15 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Keeps what a handler threw, to be thrown to the owner; only the first is kept.
+     * Keeps what a handler threw, to be thrown to the owner; later ones are added to the first as suppressed.
      *
      * @param thrown by a handler
      */
     void fail(Throwable thrown) {
         if (failure == null) {
             failure = thrown;
+        } else if (!failure.equals(thrown)) {
+            failure.addSuppressed(thrown);
         }
     }
 

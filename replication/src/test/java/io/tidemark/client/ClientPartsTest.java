@@ -57,7 +57,7 @@ class ClientPartsTest {
             final byte[] key = new byte[length];
             random.nextBytes(key);
             assertEquals(Utils.murmur2(key), Murmur2.hash(key), "length=" + length);
-            assertEquals(Utils.toPositive(Utils.murmur2(key)) % 7, Murmur2.partition(key, 7));
+            assertEquals(Utils.toPositive(Utils.murmur2(key)) % 7, Murmur2.partition(Murmur2.hash(key), 7));
         }
     }
 
@@ -147,20 +147,20 @@ class ClientPartsTest {
         final TopicQueues queues = new TopicQueues("t", new BatchPool(1024, 10_240, new BatchBuilder(61)), 1);
         final ClusterView without = ClusterView.EMPTY.with(cluster(1), List.of(topic(id)));
         final String none = "topic without partitions: topic=t, partitionCount=0; the record was not sent";
-        assertRefused(none, () -> queues.select(without, null));
-        assertRefused(none, () -> queues.select(without, new byte[1]));
+        assertRefused(none, () -> queues.next(without));
+        assertRefused(none, () -> queues.byKeyHash(without, 1));
         assertRefused(
                 "no such partition: topic=t, partition=0, partitionCount=0; the record was not sent",
                 () -> queues.explicit(without, 0));
         final ClusterView with = without.with(cluster(1), List.of(topic(id, partition(0, 1, 1, 1))));
-        assertEquals(0, queues.select(with, null).partition());
+        assertEquals(0, queues.next(with).partition());
         assertEquals(0, queues.explicit(with, 0).partition());
     }
 
     private static List<Integer> count(TopicQueues queues, ClusterView view, int records, int partitions) {
         final int[] counts = new int[partitions];
         for (int i = 0; i < records; i++) {
-            counts[queues.select(view, null).partition()]++;
+            counts[queues.next(view).partition()]++;
         }
         return java.util.Arrays.stream(counts).boxed().toList();
     }

@@ -68,8 +68,20 @@ class ClientThreadTest {
     }
 
     @Test
-    void shouldFailWhatIsUnderWayWhenItsThreadIsInterrupted() {
-        assertEndsWith("interrupted by somebody else", thread::interrupt);
+    void shouldReportAndSurviveAnInterruptOfItsThread() throws InterruptedException {
+        try (CapturedLog log = new CapturedLog(ClientAgent.class)) {
+            thread.interrupt();
+            log.await("interrupted");
+        }
+        assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
+    }
+
+    @Test
+    void shouldEndItsThreadWhenAnInterruptedCallerClosesIt() {
+        Thread.currentThread().interrupt();
+        client.close();
+        assertTrue(Thread.interrupted());
+        assertEquals(Thread.State.TERMINATED, thread.getState());
     }
 
     @Test
