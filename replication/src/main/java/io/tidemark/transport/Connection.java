@@ -81,8 +81,8 @@ public interface Connection {
     void flush();
 
     /**
-     * Stops or resumes reading. While reading is off, the peer is held back by TCP; frames already read are still
-     * handed over.
+     * Stops or resumes reading. While reading is off, the peer is held back by TCP; frames already read are kept and
+     * handed over after reading resumes.
      *
      * @param on whether to read
      */
