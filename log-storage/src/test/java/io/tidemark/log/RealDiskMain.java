@@ -167,6 +167,8 @@ final class RealDiskMain {
             for (int i = 0; i < 2500; i++) {
                 append(log);
             }
+            // Listed before the maintenance starts to rename files.
+            final Path first = segments(data).get(0);
             final AtomicInteger rounds = new AtomicInteger();
             final List<Thread> threads = new ArrayList<>();
             threads.add(startUntilRefused("running reader", rounds, () -> scan(log)));
@@ -176,7 +178,7 @@ final class RealDiskMain {
                 log.flush();
             }));
             await("all is read by everybody", () -> rounds.get() > 20 && store.scrubbedBytes() > log.sizeBytes());
-            cut(segments(data).get(0));
+            cut(first);
             for (final Thread thread : threads) {
                 thread.join();
             }
