@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -212,13 +213,21 @@ final class EtcdCoordination implements Coordination {
         awaitSessionsGone(timeout);
         context.loop().execute(connection::close);
         context.loop().shutDown(timeout);
-        if (!network.shutDown(timeout)) {
+        if (!Uninterruptibly.await(timeout, this::shutDownNetwork)) {
             LOG.warn(
                     "network thread of an etcd client did not end in time: servers={}, waited={}",
                     context.address().servers(),
                     timeout);
         }
         context.callbacks().close();
+    }
+
+    private boolean shutDownNetwork(long timeout, TimeUnit unit) throws InterruptedException {
+        boolean hasEnded = network.shutDown(Duration.ofNanos(unit.toNanos(timeout)));
+        if (!hasEnded && Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return hasEnded;
     }
 
     private void closeSessions() {
