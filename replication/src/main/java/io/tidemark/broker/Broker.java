@@ -1,9 +1,12 @@
 package io.tidemark.broker;
 
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +28,7 @@ public final class Broker implements AutoCloseable {
     private final BrokerConfig config;
     private final BrokerParts parts;
     private final int port;
+    private final EmbeddedClients clients;
     private final BrokerMonitor monitor;
     private final Object closeLock = new Object();
     private boolean isClosed;
@@ -34,6 +38,7 @@ public final class Broker implements AutoCloseable {
         this.parts = parts;
         this.monitor = monitor;
         this.port = port;
+        this.clients = new EmbeddedClients(config, port, parts.lanes());
     }
 
     /**
@@ -137,6 +142,31 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
+     * Opens an embedded client with the default configuration.
+     *
+     * @return a new client
+     * @see #client(ClientConfig)
+     */
+    public Client client() {
+        return client(ClientConfig.builder().build());
+    }
+
+    /**
+     * Opens an embedded client. For partitions that this broker leads, appends enter the broker through its ring and
+     * consumers read its segments in place, without a socket. For all others the client uses the network. Ordering and
+     * idempotence hold when leadership moves, and callbacks run on the client's own thread.
+     *
+     * <p>Each call opens a new client with one thread. Closing the broker closes its embedded clients.
+     *
+     * @param clientConfig the client's settings
+     * @return a new client
+     * @throws IllegalStateException if the broker is closed
+     */
+    public Client client(ClientConfig clientConfig) {
+        return clients.open(Objects.requireNonNull(clientConfig, "clientConfig"));
+    }
+
+    /**
      * Returns the current state. Never blocks; listeners may not have received it yet.
      *
      * @return the state, with its reason and cause
@@ -221,6 +251,7 @@ public final class Broker implements AutoCloseable {
 
     private void stop(boolean isClean) {
         parts.requireCloser();
+        clients.close();
         synchronized (closeLock) {
             if (!isClosed) {
                 isClosed = true;

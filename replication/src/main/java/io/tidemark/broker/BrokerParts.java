@@ -132,6 +132,11 @@ final class BrokerParts {
         return current == null ? Map.of() : current.counters();
     }
 
+    List<LaneAgent> lanes() {
+        BrokerAgents current = agents;
+        return current == null ? List.of() : current.lanes();
+    }
+
     /**
      * Does one duty cycle of what the host runs.
      *

@@ -47,6 +47,10 @@ final class ChunkQueue {
      */
     void add(FetchedChunk chunk) {
         chunks.add(chunk);
+        if (ended != null) {
+            // A reply to a fetch that was in flight when the consumer closed.
+            chunk.release();
+        }
         signal();
     }
 
@@ -120,7 +124,15 @@ final class ChunkQueue {
     void remove(FetchedChunk chunk) {
         chunks.remove();
         chunk.source().chunks().decrementAndGet();
-        free.add(chunk.buffer());
+        chunk.release();
+        if (chunk.isPooled()) {
+            free.add(chunk.buffer());
+        }
+    }
+
+    /** Ends the leases of a consumer that does not poll, so that it cannot keep deleted segments on disk. */
+    void detachIdle() {
+        chunks.forEach(FetchedChunk::detachIfIdle);
     }
 
     /**
@@ -130,6 +142,7 @@ final class ChunkQueue {
      */
     void end(TidemarkException why) {
         ended = why;
+        chunks.forEach(FetchedChunk::release);
         signal();
     }
 

@@ -229,6 +229,10 @@ final class ClientConsumer implements Consumer {
     /** False if there is a bad batch behind records of this poll: the next poll begins with it. */
     private boolean handOver(FetchedChunk chunk, RecordHandler handler) {
         final AssignedPartition source = chunk.source();
+        if (!chunk.pin()) {
+            // Closed by another thread.
+            return false;
+        }
         int at = 0;
         try {
             while (at < chunk.length()) {
@@ -243,7 +247,7 @@ final class ClientConsumer implements Consumer {
                 }
                 source.advance(batch.nextOffset());
             }
-        } catch (InvalidBatchException e) {
+        } catch (InvalidBatchException | InternalError e) {
             if (handedOver > 0) {
                 return false;
             }
@@ -258,6 +262,8 @@ final class ClientConsumer implements Consumer {
                     "damaged batch received: topic=" + source.topic() + ", partition=" + source.partition()
                             + ", position=" + source.position() + ", cause=" + e.getMessage(),
                     e);
+        } finally {
+            chunk.unpin();
         }
         return true;
     }

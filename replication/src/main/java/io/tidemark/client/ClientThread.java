@@ -70,6 +70,9 @@ final class ClientThread {
      */
     void stop() {
         agent.requestStop();
+        if (agent.isOwnThread()) {
+            return;
+        }
         boolean interrupted = false;
         int attempts = 0;
         while (thread.isAlive() && attempts < STOP_ATTEMPTS) {
@@ -89,5 +92,9 @@ final class ClientThread {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    boolean hasEnded() {
+        return !thread.isAlive();
     }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
@@ -10,6 +11,7 @@ import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.List;
 import java.util.UUID;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -21,6 +23,7 @@ final class Fetcher {
     static final int CHUNKS_MAX = 2;
 
     private static final long RETRY_PAUSE_NS = 20_000_000L;
+    private static final long LEASE_IDLE_NS = 1_000_000_000L;
     private static final long PARK_NS = 20_000_000L;
     private static final long FOREVER_NS = Deadlines.FOREVER_NS;
 
@@ -32,6 +35,7 @@ final class Fetcher {
     private final RecordBatch batch = new RecordBatch();
     private List<AssignedPartition> partitions = List.of();
     private long nowNs;
+    private long detachAtNs;
     private long idleNs = FOREVER_NS;
 
     /**
@@ -45,6 +49,7 @@ final class Fetcher {
         this.config = config;
         this.context = context;
         this.chunks = chunks;
+        this.detachAtNs = context.clock().nanoTime();
     }
 
     /**
@@ -65,6 +70,10 @@ final class Fetcher {
     int tick(long now) {
         nowNs = now;
         idleNs = FOREVER_NS;
+        if (Deadlines.passed(now, detachAtNs)) {
+            detachAtNs = Deadlines.after(now, LEASE_IDLE_NS);
+            chunks.detachIdle();
+        }
         int sent = 0;
         for (int i = 0; i < partitions.size(); i++) {
             final AssignedPartition partition = partitions.get(i);
@@ -183,7 +192,7 @@ final class Fetcher {
                             partition.fetchOffset()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
-        } else if (frame.payloadLength() > 0) {
+        } else if (frame.payloadLength() > 0 || frame.lease() != null) {
             take(partition, frame);
         } else {
             partition.fetchedTo(partition.fetchOffset());
@@ -191,10 +200,14 @@ final class Fetcher {
     }
 
     private void take(AssignedPartition partition, Frame frame) {
+        final LogSlice lease = frame.lease();
         final long next;
         try {
-            next = nextOffset(partition, frame);
-        } catch (InvalidBatchException e) {
+            next = lease == null
+                    ? nextOffset(partition, frame.buffer(), frame.payloadIndex(), frame.payloadLength())
+                    : nextOffset(partition, lease.buffer(), lease.index(), lease.length());
+        } catch (InvalidBatchException | InternalError e) {
+            // An InternalError is how the JVM reports an I/O error on a mapped segment.
             onError(partition, ErrorCode.CORRUPT_BATCH, String.valueOf(e.getMessage()));
             return;
         }
@@ -203,19 +216,23 @@ final class Fetcher {
             onError(partition, ErrorCode.CORRUPT_BATCH, "batches end at offset " + next);
             return;
         }
-        final UnsafeBuffer copy = chunks.buffer(frame.payloadLength());
-        frame.buffer().getBytes(frame.payloadIndex(), copy, 0, frame.payloadLength());
         partition.fetchedTo(next);
         partition.chunks().incrementAndGet();
-        chunks.add(new FetchedChunk(partition, partition.fetchGeneration(), copy, frame.payloadLength(), null));
+        chunks.add(lease == null ? copy(partition, frame) : FetchedChunk.leased(partition, lease));
     }
 
-    private long nextOffset(AssignedPartition partition, Frame frame) {
-        int at = frame.payloadIndex();
-        final int limit = at + frame.payloadLength();
+    private FetchedChunk copy(AssignedPartition partition, Frame frame) {
+        final UnsafeBuffer copy = chunks.buffer(frame.payloadLength());
+        frame.buffer().getBytes(frame.payloadIndex(), copy, 0, frame.payloadLength());
+        return FetchedChunk.copied(partition, copy, frame.payloadLength());
+    }
+
+    private long nextOffset(AssignedPartition partition, DirectBuffer batches, int index, int length) {
+        int at = index;
+        final int limit = index + length;
         long next = -1;
         while (at < limit) {
-            batch.wrap(frame.buffer(), at, limit - at);
+            batch.wrap(batches, at, limit - at);
             next = batch.nextOffset();
             if (next > partition.fetchOffset()) {
                 partition
@@ -259,7 +276,7 @@ final class Fetcher {
     private void stop(AssignedPartition partition, TidemarkException failure) {
         partition.fetchStop();
         partition.chunks().incrementAndGet();
-        chunks.add(new FetchedChunk(partition, partition.fetchGeneration(), chunks.buffer(0), 0, failure));
+        chunks.add(FetchedChunk.failed(partition, failure));
     }
 
     /** A request that waits for its reply. */

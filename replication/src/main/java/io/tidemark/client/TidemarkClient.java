@@ -3,9 +3,11 @@ package io.tidemark.client;
 import io.tidemark.transport.TransportFactory;
 import java.util.List;
 import java.util.Set;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
 
 /** A client: its agent on a thread of its own. Any thread. */
-final class TidemarkClient implements Client {
+public final class TidemarkClient implements Client {
     private final ClientAgent agent;
     private final ClientThread thread;
     private final ClientAgent.Context context;
@@ -53,6 +55,17 @@ final class TidemarkClient implements Client {
         }
     }
 
+    /** Starts the client of a broker in this process. Does not wait for the broker, which the caller may be running. */
+    public static TidemarkClient embedded(String host, int port, ClientConfig config, TransportFactory transports) {
+        final ClientAgent agent = new ClientAgent(
+                List.of(new HostPort(host, port)),
+                config,
+                transports,
+                new ClientAgent.Clocks(SystemNanoClock.INSTANCE, SystemEpochClock.INSTANCE));
+        final ClientThread thread = ClientThread.start(agent);
+        return new TidemarkClient(agent, thread, agent.started().join());
+    }
+
     private static MetadataReplyReader firstMetadata(
             ClientAgent agent,
             ClientAgent.Context context,
@@ -98,5 +111,15 @@ final class TidemarkClient implements Client {
             throw new IllegalStateException("the client was closed from a callback: it would wait for itself");
         }
         thread.stop();
+    }
+
+    /** Closes the client from any thread. Called from a callback, it takes effect when the callback returns. */
+    public void stop() {
+        thread.stop();
+    }
+
+    /** Whether the client's thread has ended. */
+    public boolean hasStopped() {
+        return thread.hasEnded();
     }
 }

@@ -237,6 +237,9 @@ final class AppendStage {
                         producerId, producerEpoch, baseSequence, event.baseOffset, event.nextOffset, timestamp);
                 LaneCounters.add(counters.batchesAppended(), 1);
                 LaneCounters.add(counters.recordsAppended(), records);
+                if (event.localRequest != null) {
+                    LaneCounters.add(counters.recordsAppendedLocal(), records);
+                }
             }
             case DUPLICATE -> {
                 event.baseOffset = producers.duplicateBaseOffset();

@@ -4,13 +4,13 @@ package io.tidemark.pipeline;
 enum EventType {
     /** No event. */
     NONE,
-    /** A client's produce request, from a socket of the lane. */
+    /** A client's produce request. */
     PRODUCE,
     /** A follower's fetch request, from a socket of the lane. */
     FETCH,
-    /** A client's read, from a socket of the lane. */
+    /** A client's read. */
     CONSUME,
-    /** A client's question for offsets, from a socket of the lane. */
+    /** A client's question for offsets. */
     OFFSETS,
     /** Batches that a leader sent to this follower. */
     REPLICA_DATA,

@@ -20,6 +20,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
     private final Lane lane;
     private final Connection connection;
     private final int pendingMax;
+    private final boolean local;
     private @Nullable Role role;
     private int broker = -1;
     private long incarnation = -1;
@@ -36,10 +37,11 @@ final class InboundConnection implements ConnectionHandler, Requester {
      * @param connection of the transport
      * @param pendingMax unanswered requests at which it is not read
      */
-    InboundConnection(Lane lane, Connection connection, int pendingMax) {
+    InboundConnection(Lane lane, Connection connection, int pendingMax, boolean local) {
         this.lane = lane;
         this.connection = connection;
         this.pendingMax = pendingMax;
+        this.local = local;
     }
 
     @Override
@@ -195,7 +197,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
 
     @Override
     public void onOpen(Connection opened) {
-        lane.onAccepted(this);
+        lane.onAccepted(this, local);
     }
 
     @Override

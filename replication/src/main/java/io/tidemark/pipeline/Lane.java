@@ -12,9 +12,12 @@ import io.tidemark.fetch.ServedPartition;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
+import io.tidemark.transport.local.LocalAcceptor;
+import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
+import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import org.agrona.DirectBuffer;
@@ -26,9 +29,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The wired data path: the three stages, what they share, and the guard around them. Owned by the lane's thread.
  *
- * <p>An event passes the stages in order. What comes from the lane's own sockets runs through all three at once;
- * events of the ring are handled stage by stage, and sockets are not looked at before all three have handled the
- * same ones. So each stage meets a change of role at the same place in the order.
+ * <p>Every event passes the stages in order, through one of two rings: {@link LaneRing} from other threads and
+ * {@link SocketRing} from this one. All stages finish a batch of one ring before either ring is polled again, so each
+ * stage sees a role change at the same position in the order of events.
  *
  * <p><b>Failures.</b> A log that fails is fenced alone. An error of mapped memory fences each log that was used in
  * the current batch of work. Any other exception out of a stage closes the lane's fence for good: everything pending
@@ -58,8 +61,8 @@ final class Lane implements ReplicaSink {
     private final Long2ObjectHashMap<InboundConnection> connections = new Long2ObjectHashMap<>();
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
     private final LaneFaults faults = new LaneFaults();
-    private final ReplicationEvent replicaEvent = new ReplicationEvent();
-    private final ReplicationEvent faultEvent = new ReplicationEvent();
+    private final LocalAcceptor<InboundConnection> localClients =
+            new LocalAcceptor<>(connection -> accept(connection, true));
     private final AppendStage append;
     private final ProgressStage progress;
     private final CompletionStage completion;
@@ -68,8 +71,9 @@ final class Lane implements ReplicaSink {
     private final FollowerFetcher fetcher;
     private final RequestDispatcher dispatcher;
     private final EventPoller.Handler<ReplicationEvent> onAppend = this::pollAppend;
-    private final EventPoller.Handler<ReplicationEvent> onProgress = this::pollProgress;
+    private final EventPoller.Handler<ReplicationEvent> onProgress = handler(Stage.PROGRESS);
     private final EventPoller.Handler<ReplicationEvent> onCompletion = this::pollCompletion;
+    private final SocketRing socketRing = new SocketRing(handler(Stage.APPEND), onProgress, handler(Stage.COMPLETION));
     private @Nullable Throwable fenceCause;
     private int ringHandled;
     private boolean timeIsStale = true;
@@ -113,7 +117,11 @@ final class Lane implements ReplicaSink {
     }
 
     private InboundConnection accept(Connection connection) {
-        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax());
+        return accept(connection, false);
+    }
+
+    private InboundConnection accept(Connection connection, boolean local) {
+        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax(), local);
     }
 
     /**
@@ -126,6 +134,7 @@ final class Lane implements ReplicaSink {
         timeIsStale = true;
         int work = guardedPoll();
         work += pollRing();
+        work += localClients.removeClosed();
         work += onTime();
         faults.forgetTouched();
         return work;
@@ -178,7 +187,10 @@ final class Lane implements ReplicaSink {
     int pollRing() {
         ringHandled = 0;
         try {
-            ring.poll(onAppend, onProgress, onCompletion);
+            boolean polled = true;
+            while (polled && ringHandled < context.config().limits().ringBatchMax()) {
+                polled = ring.stages().poll(onAppend, onProgress, onCompletion);
+            }
         } catch (Exception e) {
             onFailure(e);
         }
@@ -189,17 +201,53 @@ final class Lane implements ReplicaSink {
     }
 
     private boolean pollAppend(ReplicationEvent event, long sequence, boolean endOfBatch) {
+        LocalMessage request = event.localRequest;
+        if (request != null) {
+            decodeLocal(request, event);
+        }
         stage(Stage.APPEND, event);
-        return ++ringHandled < context.config().limits().ringBatchMax();
+        return ++ringHandled < context.config().limits().ringBatchMax()
+                && !endOfBatch
+                && canBatch(request, ring.get(sequence + 1).localRequest);
     }
 
-    private boolean pollProgress(ReplicationEvent event, long sequence, boolean endOfBatch) {
-        stage(Stage.PROGRESS, event);
-        return true;
+    /**
+     * A batch has only control events or only produce requests: the progress stage reads the log end when a role
+     * changes, so no append may run ahead of that. Other requests share their decoders and pass one at a time.
+     */
+    private static boolean canBatch(@Nullable LocalMessage request, @Nullable LocalMessage next) {
+        if (request == null || next == null) {
+            return request == null && next == null;
+        }
+        return request.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID
+                && next.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID;
+    }
+
+    private void decodeLocal(LocalMessage request, ReplicationEvent event) {
+        InboundConnection source = localClients.handlerOf(request);
+        if (source == null) {
+            return;
+        }
+        try {
+            decode(source, request.frame(), event);
+        } catch (WireFormatException e) {
+            LOG.warn("Closing the connection of an embedded client: {}", e.getMessage());
+            source.closeAfterReply();
+        }
+    }
+
+    private EventPoller.Handler<ReplicationEvent> handler(Stage stage) {
+        return (event, sequence, endOfBatch) -> {
+            stage(stage, event);
+            return true;
+        };
     }
 
     private boolean pollCompletion(ReplicationEvent event, long sequence, boolean endOfBatch) {
         stage(Stage.COMPLETION, event);
+        if (event.localRequest != null) {
+            localClients.release(event.localRequest);
+        }
         event.clear();
         return true;
     }
@@ -249,16 +297,12 @@ final class Lane implements ReplicaSink {
         return nowNs();
     }
 
-    /**
-     * Runs an event of the lane's own sockets through all stages, and clears it.
-     *
-     * @param event to run
-     */
-    void run(ReplicationEvent event) {
-        stage(Stage.APPEND, event);
-        stage(Stage.PROGRESS, event);
-        stage(Stage.COMPLETION, event);
-        event.clear();
+    private void runSocketEvent() {
+        try {
+            socketRing.publishAndDrain();
+        } catch (Exception e) {
+            onFailure(e);
+        }
     }
 
     private void stage(Stage stage, ReplicationEvent event) {
@@ -335,12 +379,14 @@ final class Lane implements ReplicaSink {
                 break;
             }
             while (faults.hasFailed()) {
+                ReplicationEvent faultEvent = socketRing.nextSlot();
                 faults.pollInto(faultEvent);
                 LOG.error(
                         "a partition's log failed and is fenced on this broker: {}",
                         faultEvent.cause,
                         faultEvent.cause);
-                run(faultEvent);
+                runSocketEvent();
+                faultEvent.clear();
             }
         }
         for (int i = 0; i < toFlush.size(); i++) {
@@ -382,8 +428,9 @@ final class Lane implements ReplicaSink {
      *
      * @param connection that opened
      */
-    void onAccepted(InboundConnection connection) {
-        if (connections.size() >= context.config().limits().connectionsMax()) {
+    void onAccepted(InboundConnection connection, boolean local) {
+        // Remote clients must not be able to lock out the host.
+        if (!local && connections.size() >= context.config().limits().connectionsMax()) {
             connection.connection().close();
             return;
         }
@@ -400,8 +447,20 @@ final class Lane implements ReplicaSink {
         if (connection.isClosed()) {
             return;
         }
+        ReplicationEvent event = socketRing.nextSlot();
         try {
-            dispatcher.onFrame(connection, frame);
+            decode(connection, frame, event);
+            if (event.type != EventType.NONE) {
+                runSocketEvent();
+            }
+        } finally {
+            event.clear();
+        }
+    }
+
+    private void decode(InboundConnection connection, Frame frame, ReplicationEvent event) {
+        try {
+            dispatcher.onFrame(connection, frame, event);
         } catch (WireFormatException e) {
             throw e;
         } catch (Throwable e) {
@@ -436,52 +495,53 @@ final class Lane implements ReplicaSink {
             int length,
             long highWatermark,
             long logStartOffset) {
-        replicaEvent.type = EventType.REPLICA_DATA;
-        replicaEvent.partition = (LanePartition) partition.owner();
-        replicaEvent.buffer = buffer;
-        replicaEvent.index = index;
-        replicaEvent.length = length;
-        replicaEvent.highWatermark = highWatermark;
-        replicaEvent.logStartOffset = logStartOffset;
-        return runReplica();
+        ReplicationEvent event = replicaSlot(EventType.REPLICA_DATA, partition);
+        event.buffer = buffer;
+        event.index = index;
+        event.length = length;
+        event.highWatermark = highWatermark;
+        event.logStartOffset = logStartOffset;
+        return runReplica(event);
     }
 
     @Override
     public boolean onDiverged(FollowedPartition partition, int epoch, long endOffset) {
-        replicaEvent.type = EventType.REPLICA_DIVERGED;
-        replicaEvent.partition = (LanePartition) partition.owner();
-        replicaEvent.divergingEpoch = epoch;
-        replicaEvent.divergingEndOffset = endOffset;
-        return runReplica();
+        ReplicationEvent event = replicaSlot(EventType.REPLICA_DIVERGED, partition);
+        event.divergingEpoch = epoch;
+        event.divergingEndOffset = endOffset;
+        return runReplica(event);
     }
 
     @Override
     public boolean onOutOfRange(FollowedPartition partition, long leaderLogStartOffset) {
-        replicaEvent.type = EventType.REPLICA_RESTART;
-        replicaEvent.partition = (LanePartition) partition.owner();
-        replicaEvent.logStartOffset = leaderLogStartOffset;
-        return runReplica();
+        ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
+        event.logStartOffset = leaderLogStartOffset;
+        return runReplica(event);
     }
 
     @Override
     public void onNews(FollowedPartition partition, long highWatermark, long logStartOffset) {
-        replicaEvent.type = EventType.REPLICA_NEWS;
-        replicaEvent.partition = (LanePartition) partition.owner();
-        replicaEvent.highWatermark = highWatermark;
-        replicaEvent.logStartOffset = logStartOffset;
-        runReplica();
+        ReplicationEvent event = replicaSlot(EventType.REPLICA_NEWS, partition);
+        event.highWatermark = highWatermark;
+        event.logStartOffset = logStartOffset;
+        runReplica(event);
     }
 
-    private boolean runReplica() {
-        stage(Stage.APPEND, replicaEvent);
-        stage(Stage.PROGRESS, replicaEvent);
-        stage(Stage.COMPLETION, replicaEvent);
-        boolean ok = replicaEvent.code == ErrorCode.NONE && fenceCause == null;
-        LanePartition partition = replicaEvent.partition;
-        if (partition != null && replicaEvent.code == ErrorCode.CORRUPT_BATCH) {
-            noteCorruption(partition, replicaEvent.message);
+    private ReplicationEvent replicaSlot(EventType type, FollowedPartition partition) {
+        ReplicationEvent event = socketRing.nextSlot();
+        event.type = type;
+        event.partition = (LanePartition) partition.owner();
+        return event;
+    }
+
+    private boolean runReplica(ReplicationEvent event) {
+        runSocketEvent();
+        boolean ok = event.code == ErrorCode.NONE && fenceCause == null;
+        LanePartition partition = event.partition;
+        if (partition != null && event.code == ErrorCode.CORRUPT_BATCH) {
+            noteCorruption(partition, event.message);
         }
-        replicaEvent.clear();
+        event.clear();
         return ok;
     }
 
@@ -565,6 +625,7 @@ final class Lane implements ReplicaSink {
             toFlush.get(i).flush();
         }
         toFlush.clear();
+        guard(localClients::close);
         transport.close();
     }
 }

@@ -12,6 +12,7 @@ public final class LaneCounters {
     private final AtomicLong logTruncations = new AtomicLong();
     private final AtomicLong leaderEpochs = new AtomicLong();
     private final AtomicLong recordsAppended = new AtomicLong();
+    private final AtomicLong recordsAppendedLocal = new AtomicLong();
     private final AtomicLong batchesAppended = new AtomicLong();
     private final AtomicLong fetchReplies = new AtomicLong();
     private final AtomicLong acksSent = new AtomicLong();
@@ -33,6 +34,7 @@ public final class LaneCounters {
         values.put("log.truncations", logTruncations.get());
         values.put("leader.epochs", leaderEpochs.get());
         values.put("records.appended", recordsAppended.get());
+        values.put("records.appended.local", recordsAppendedLocal.get());
         values.put("batches.appended", batchesAppended.get());
         values.put("fetch.replies", fetchReplies.get());
         values.put("acks.sent", acksSent.get());
@@ -96,6 +98,11 @@ public final class LaneCounters {
      */
     AtomicLong recordsAppended() {
         return recordsAppended;
+    }
+
+    /** Records that embedded clients appended through the ring, without a socket. */
+    AtomicLong recordsAppendedLocal() {
+        return recordsAppendedLocal;
     }
 
     /**

@@ -7,6 +7,8 @@ import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.transport.local.LocalLane;
+import io.tidemark.transport.local.LocalMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * done, and the caller keeps what it wanted to say and tries again later. Events of one thread are handled in its
  * order.
  */
-public final class LaneProxy {
+public final class LaneProxy implements LocalLane {
     private final LaneRing ring;
 
     /**
@@ -283,13 +285,25 @@ public final class LaneProxy {
         ring.stop();
     }
 
-    /**
-     * Whether the lane takes no more events.
-     *
-     * @return true once {@link #stop} was called or the agent was closed
-     */
+    @Override
     public boolean isClosed() {
         return ring.isStopped();
+    }
+
+    @Override
+    public boolean offer(LocalMessage request) {
+        long sequence = ring.hasRoomForClients() ? claim() : -1;
+        if (sequence < 0) {
+            return false;
+        }
+        ring.get(sequence).localRequest = request;
+        ring.publish(sequence);
+        return true;
+    }
+
+    @Override
+    public void wakeUp() {
+        ring.waker().wakeUp();
     }
 
     private long claim() {

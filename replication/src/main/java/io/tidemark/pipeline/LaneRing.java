@@ -1,21 +1,14 @@
 package io.tidemark.pipeline;
 
-import com.lmax.disruptor.EventPoller;
 import com.lmax.disruptor.InsufficientCapacityException;
 import com.lmax.disruptor.RingBuffer;
-import com.lmax.disruptor.Sequence;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * The lane's ring: preallocated events, many producers, and the pollers of the three stages, each gated on the one
- * before it, the producers on the last. The lane's thread polls; producers publish from any thread.
- */
+/** The ring through which other threads reach a lane: embedded clients, the conductor, sync and maintenance. */
 final class LaneRing {
     private final RingBuffer<ReplicationEvent> ring;
     private final LaneWaker waker;
-    private final EventPoller<ReplicationEvent> append;
-    private final EventPoller<ReplicationEvent> progress;
-    private final EventPoller<ReplicationEvent> completion;
+    private final StagedRing stages;
     private final AtomicLong moves = new AtomicLong();
     private volatile boolean stopped;
 
@@ -28,10 +21,7 @@ final class LaneRing {
     LaneRing(int size, LaneWaker waker) {
         this.waker = waker;
         ring = RingBuffer.createMultiProducer(ReplicationEvent::new, size, waker);
-        append = ring.newPoller();
-        progress = ring.newPoller(append.getSequence());
-        completion = ring.newPoller(progress.getSequence());
-        ring.addGatingSequences(completion.getSequence());
+        stages = new StagedRing(ring);
     }
 
     /**
@@ -63,32 +53,13 @@ final class LaneRing {
         ring.publish(sequence);
     }
 
-    /**
-     * Lets each stage handle what is published; afterwards all three stages have handled the same events.
-     *
-     * @param onAppend first stage; returns false to stop after an event
-     * @param onProgress second stage
-     * @param onCompletion third stage
-     * @throws Exception if a handler throws
-     */
-    void poll(
-            EventPoller.Handler<ReplicationEvent> onAppend,
-            EventPoller.Handler<ReplicationEvent> onProgress,
-            EventPoller.Handler<ReplicationEvent> onCompletion)
-            throws Exception {
-        if (append.poll(onAppend) != EventPoller.PollState.PROCESSING) {
-            return;
-        }
-        catchUp(progress, append.getSequence(), onProgress);
-        catchUp(completion, progress.getSequence(), onCompletion);
+    StagedRing stages() {
+        return stages;
     }
 
-    private static void catchUp(
-            EventPoller<ReplicationEvent> poller, Sequence target, EventPoller.Handler<ReplicationEvent> handler)
-            throws Exception {
-        while (poller.getSequence().get() < target.get()) {
-            poller.poll(handler);
-        }
+    /** Clients may fill only half of the ring, so that they cannot hold up a leadership change or an fsync result. */
+    boolean hasRoomForClients() {
+        return ring.hasAvailableCapacity(ring.getBufferSize() / 2 + 1);
     }
 
     /** Shows others that the lane moves. Lane's thread, in each duty cycle. */

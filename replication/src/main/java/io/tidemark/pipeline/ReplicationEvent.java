@@ -5,6 +5,7 @@ import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
@@ -13,9 +14,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What passes through the three stages: a slot of the ring, or the lane's one event for what comes from its own
- * sockets. The first part is set by whoever made the event, the second by a stage for those after it. Owned by its
- * producer until it is published, then by the stage that handles it.
+ * A slot of one of the lane's rings. Its producer sets the first group of fields and owns it until it is published;
+ * each stage then sets results for the stages after it.
  */
 final class ReplicationEvent {
     /** Kind of the event. */
@@ -26,6 +26,10 @@ final class ReplicationEvent {
     /** Connection that a request came on. */
     @Nullable
     InboundConnection source;
+
+    /** Request of an embedded client, which the lane decodes into this event before the first stage. */
+    @Nullable
+    LocalMessage localRequest;
     /** Of the request. */
     long correlationId;
     /** Epoch that the request names, -1 for any. */
@@ -119,6 +123,7 @@ final class ReplicationEvent {
         type = EventType.NONE;
         partition = null;
         source = null;
+        localRequest = null;
         buffer = null;
         fetchRequest = null;
         consumeRequest = null;

@@ -40,7 +40,7 @@ final class RequestDispatcher {
     private final LaneContext context;
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
-    private final ReplicationEvent event = new ReplicationEvent();
+
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private @Nullable Replica self;
@@ -77,13 +77,8 @@ final class RequestDispatcher {
         self = null;
     }
 
-    /**
-     * Handles a request.
-     *
-     * @param source that it came on
-     * @param frame valid during this call
-     */
-    void onFrame(InboundConnection source, Frame frame) {
+    /** Decodes a request into an empty event, or handles it here and leaves the event empty. */
+    void onFrame(InboundConnection source, Frame frame, ReplicationEvent event) {
         Role role = source.role();
         int template = frame.templateId();
         if (role == null) {
@@ -91,14 +86,14 @@ final class RequestDispatcher {
                 throw new WireFormatException(
                         "the first message of a connection must be a Hello: templateId=" + template);
             }
-            onHello(source, frame);
+            onHello(source, frame, event);
             return;
         }
         switch (template) {
-            case ProduceRequestDecoder.TEMPLATE_ID -> onProduce(source, frame);
-            case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame);
-            case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame);
-            case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame);
+            case ProduceRequestDecoder.TEMPLATE_ID -> onProduce(source, frame, event);
+            case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame, event);
+            case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
+            case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
             case MetadataRequestDecoder.TEMPLATE_ID -> onMetadata(source, frame);
             case AdminRequestDecoder.TEMPLATE_ID,
                     InitProducerIdRequestDecoder.TEMPLATE_ID,
@@ -119,7 +114,7 @@ final class RequestDispatcher {
         }
     }
 
-    private void onHello(InboundConnection source, Frame frame) {
+    private void onHello(InboundConnection source, Frame frame, ReplicationEvent event) {
         HelloDecoder hello = reader.hello(frame.buffer(), frame.headerIndex(), frame.headerLength());
         Role role = Role.of(hello.role());
         int version = hello.protocolVersion();
@@ -170,11 +165,10 @@ final class RequestDispatcher {
             // Who fetches under a newer incarnation proves that the earlier process is dead.
             event.type = EventType.PEER_DEAD;
             event.replica = new Replica(broker, incarnation - 1);
-            lane.run(event);
         }
     }
 
-    private void onProduce(InboundConnection source, Frame frame) {
+    private void onProduce(InboundConnection source, Frame frame, ReplicationEvent event) {
         ProduceRequestDecoder request =
                 reader.produceRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         event.type = EventType.PRODUCE;
@@ -194,20 +188,18 @@ final class RequestDispatcher {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
         }
-        lane.run(event);
     }
 
-    private void onFetch(InboundConnection source, Frame frame) {
+    private void onFetch(InboundConnection source, Frame frame, ReplicationEvent event) {
         if (source.session() == null) {
             throw new WireFormatException("only a follower may fetch: role=" + source.role());
         }
         event.fetchRequest = reader.fetchRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         event.type = EventType.FETCH;
         event.source = source;
-        lane.run(event);
     }
 
-    private void onConsume(InboundConnection source, Frame frame) {
+    private void onConsume(InboundConnection source, Frame frame, ReplicationEvent event) {
         ConsumeRequestDecoder request =
                 reader.consumeRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         event.type = EventType.CONSUME;
@@ -218,10 +210,9 @@ final class RequestDispatcher {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
         }
-        lane.run(event);
     }
 
-    private void onOffsets(InboundConnection source, Frame frame) {
+    private void onOffsets(InboundConnection source, Frame frame, ReplicationEvent event) {
         OffsetsRequestDecoder request =
                 reader.offsetsRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         event.type = EventType.OFFSETS;
@@ -229,7 +220,6 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
-        lane.run(event);
     }
 
     private void onMetadata(InboundConnection source, Frame frame) {

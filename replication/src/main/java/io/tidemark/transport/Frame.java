@@ -1,8 +1,10 @@
 package io.tidemark.transport;
 
+import io.tidemark.log.LogSlice;
 import io.tidemark.wire.FrameDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A received frame: where its header and its payload lie. A flyweight that the transport moves from frame to frame;
@@ -16,6 +18,7 @@ public final class Frame {
     private int headerIndex;
     private int headerLength;
     private int payloadLength;
+    private @Nullable LogSlice lease;
 
     /** Creates a frame over nothing. */
     public Frame() {}
@@ -34,6 +37,7 @@ public final class Frame {
         headerIndex = index;
         headerLength = headerBytes;
         payloadLength = payloadBytes;
+        lease = null;
         return this;
     }
 
@@ -100,5 +104,15 @@ public final class Frame {
      */
     public int templateId() {
         return FrameDescriptor.templateId(buffer, headerIndex);
+    }
+
+    /** Sets the batches of an in-process reply, which has no payload in {@link #buffer()}. */
+    public void lease(LogSlice slice) {
+        lease = slice;
+    }
+
+    /** The batches of an in-process reply, or null. A handler keeps them with {@link LogSlice#transferTo}. */
+    public @Nullable LogSlice lease() {
+        return lease;
     }
 }

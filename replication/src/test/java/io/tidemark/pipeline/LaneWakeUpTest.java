@@ -82,7 +82,7 @@ class LaneWakeUpTest {
 
         void look() {
             try {
-                ring.poll(this::count, this::count, this::count);
+                ring.stages().poll(this::count, this::count, this::count);
             } catch (Exception e) {
                 throw new AssertionError(e);
             }

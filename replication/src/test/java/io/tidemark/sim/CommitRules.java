@@ -131,7 +131,7 @@ final class CommitRules {
             mirror.verifiedEnd = Math.min(mirror.verifiedEnd, from);
             mirror.outdated |= mirror != leader && from < before;
         }
-        cluster.clients().forEach(client -> client.onLost(truth.partition, from));
+        cluster.allClients().forEach(client -> client.onLost(truth.partition, from));
         if (from < before) {
             oracle.sometimes().reached("committed records lost, as the record says");
         }

@@ -62,7 +62,8 @@ public final class MutantRun {
      * @return the invariant that was broken, or an empty text
      */
     public static String run(long seed, String plan) {
-        SimViolation violation = SimRun.of(seed, plan, false).run().violation();
+        SimViolation violation =
+                SimRun.of(seed, plan, false).withEmbeddedClients(false).run().violation();
         return violation == null ? "" : violation.invariant();
     }
 }

@@ -320,6 +320,7 @@ final class SimBroker {
             Life started = new Life(config(id), cluster.store());
             life = started;
             started.start();
+            cluster.hosts().onStarted(this);
             return true;
         } catch (BrokerStartException | StorageException | TransportException refused) {
             cluster.oracle().failures().onRefused(this, "did not start", refused);
@@ -341,6 +342,7 @@ final class SimBroker {
 
     private void end(Life killed) {
         killed.die();
+        cluster.hosts().onStopped(this);
         life = null;
         cluster.store().faults().partition(killed.coordination.inner());
         killed.broker.store().abandon();
@@ -408,6 +410,10 @@ final class SimBroker {
     /** From its next start on the broker listens elsewhere. */
     void changeAddress() {
         port++;
+    }
+
+    int port() {
+        return port;
     }
 
     /** Where it listens, or will. */
@@ -492,6 +498,7 @@ final class SimBroker {
             return;
         }
         closing.isClosing = true;
+        cluster.hosts().onStopped(this);
         closing.broker.conductor().resign().whenComplete((done, failure) -> closing.run(0, () -> finishClose(closing)));
         cluster.world().scheduler().after(10_000_000_000L, () -> {
             if (life == closing) {

@@ -16,6 +16,7 @@ import io.tidemark.client.RecordPosition;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.SteppedClient;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A client process: producers that send numbered records, and a consumer that reads every partition. */
@@ -58,25 +60,29 @@ final class SimClient extends SimProcess {
     private long slowUntilNs;
     private @Nullable Consumer consumer;
     private final Set<History.Sent> pending = new LinkedHashSet<>();
-    private boolean sends;
+    private boolean sends = true;
     private final long sendPauseNs;
 
     /** A producer with what it promises. */
     private record OneProducer(int number, Producer producer, boolean waitsForAll, boolean idempotent) {}
 
-    SimClient(SimCluster cluster, int number, String bootstrap, History history, Listener listener) {
-        super(cluster.world(), new SimMachine("c" + number), "c" + number);
+    SimClient(
+            SimCluster cluster,
+            SimMachine machine,
+            String name,
+            String bootstrap,
+            Function<SimProcess, TransportFactory> transports) {
+        super(cluster.world(), machine, name);
         this.cluster = cluster;
-        this.history = history;
-        this.listener = listener;
-        cluster.network().add(machine);
+        this.history = cluster.history();
+        this.listener = cluster.oracle().clients();
         client = new SteppedClient(
                 bootstrap,
                 ClientConfig.builder()
                         .connectTimeout(Duration.ofSeconds(2))
                         .requestTimeout(Duration.ofSeconds(5))
                         .build(),
-                cluster.network().factory(this),
+                transports.apply(this),
                 world.nanoClock(machine),
                 world.epochClock(machine));
         agent = add(client.agent(), client::park);
@@ -102,7 +108,7 @@ final class SimClient extends SimProcess {
             addProducer(cluster.nextProducer(), Acks.ALL, false);
         }
         startReading();
-        sends = true;
+
         sendLater();
     }
 
@@ -133,6 +139,11 @@ final class SimClient extends SimProcess {
         cluster.network().processDied(this);
         pending.forEach(record -> history.end(record, History.Outcome.UNKNOWN, -1));
         pending.clear();
+    }
+
+    /** Unmaps the segments that a killed embedded client was reading, as the operating system would. */
+    void releaseLeases() {
+        agent.stop();
     }
 
     /** As somebody does who waits for a topic to be made. */
@@ -338,6 +349,9 @@ final class SimClient extends SimProcess {
     }
 
     private void onOutcome(History.Sent record, @Nullable RecordPosition position, @Nullable Throwable failure) {
+        if (isDead()) {
+            return;
+        }
         world.trace().mix(record.id);
         pending.remove(record);
         if (failure == null) {

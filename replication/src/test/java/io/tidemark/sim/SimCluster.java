@@ -26,6 +26,7 @@ final class SimCluster implements AutoCloseable {
     private final LocalStore store;
     private final List<SimBroker> brokers = new ArrayList<>();
     private final List<SimClient> clients = new ArrayList<>();
+    private final EmbeddedHosts hosts = new EmbeddedHosts(this);
     private final History history = new History();
     private final Oracle oracle;
     private Runnable judge = () -> {};
@@ -83,6 +84,17 @@ final class SimCluster implements AutoCloseable {
         return clients;
     }
 
+    EmbeddedHosts hosts() {
+        return hosts;
+    }
+
+    /** The clients that run in processes of their own, and the embedded ones. */
+    List<SimClient> allClients() {
+        List<SimClient> all = new ArrayList<>(clients);
+        all.addAll(hosts.clients());
+        return all;
+    }
+
     int clientCount() {
         return clients.size();
     }
@@ -113,7 +125,9 @@ final class SimCluster implements AutoCloseable {
         for (SimBroker broker : brokers) {
             bootstrap.append(bootstrap.isEmpty() ? "" : ",").append(broker.address());
         }
-        return new SimClient(this, ++clientNumber, bootstrap.toString(), history, oracle.clients());
+        SimMachine machine = new SimMachine("c" + ++clientNumber);
+        network.add(machine);
+        return new SimClient(this, machine, machine.host, bootstrap.toString(), network::factory);
     }
 
     /** A broker's disk crashed inside a step: its process is gone. */

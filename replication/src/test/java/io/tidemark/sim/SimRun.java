@@ -32,6 +32,7 @@ final class SimRun {
     private final Knobs knobs;
     private final List<Fault> faults;
     private final boolean prints;
+    private boolean hasEmbeddedClients;
     private boolean recordsGivenUp;
     private long crashGapNs = OneCrash.NOT_MEASURED;
     /** Leaders that changed after the load and its faults: they do not make a run count. */
@@ -42,6 +43,12 @@ final class SimRun {
         this.knobs = knobs;
         this.faults = faults;
         this.prints = prints;
+        this.hasEmbeddedClients = seed % 3 == 0;
+    }
+
+    SimRun withEmbeddedClients(boolean enabled) {
+        hasEmbeddedClients = enabled;
+        return this;
     }
 
     /** The run that a seed draws. */
@@ -74,7 +81,7 @@ final class SimRun {
 
     /** The same run with other faults. */
     SimRun with(List<Fault> others) {
-        return new SimRun(seed, knobs, others, false);
+        return new SimRun(seed, knobs, others, false).withEmbeddedClients(hasEmbeddedClients);
     }
 
     /** Runs it; never throws because of what is judged. */
@@ -134,6 +141,9 @@ final class SimRun {
         start(cluster);
         nemesis.plan(faults);
         cluster.clients().forEach(SimClient::work);
+        if (hasEmbeddedClients) {
+            cluster.hosts().enable();
+        }
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         comeToRest(cluster, nemesis);
@@ -154,6 +164,7 @@ final class SimRun {
         nemesis.heal();
         cluster.runFor(2 * SECOND_NS);
         cluster.clients().forEach(SimClient::stopSending);
+        cluster.hosts().stopSending();
         require(
                 cluster,
                 HEAL_BOUND_NS,
@@ -340,7 +351,7 @@ final class SimRun {
                         + truth.committedEnd() + ": " + record;
             }
         }
-        for (SimClient client : cluster.clients()) {
+        for (SimClient client : cluster.allClients()) {
             if (!client.isWorking()) {
                 return client.name + " does not know the topic";
             }

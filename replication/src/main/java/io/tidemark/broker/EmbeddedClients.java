@@ -1,0 +1,51 @@
+package io.tidemark.broker;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.pipeline.LaneAgent;
+import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.TransportFactory;
+import io.tidemark.transport.local.LocalTransport;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Opens a broker's in-process clients and closes them before the broker stops. Thread-safe. */
+final class EmbeddedClients {
+    private final BrokerConfig broker;
+    private final int port;
+    private final TransportFactory transports;
+    private final List<TidemarkClient> clients = new ArrayList<>();
+    private boolean closed;
+
+    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes) {
+        this.broker = broker;
+        this.port = port;
+        List<LaneProxy> proxies = lanes.stream().map(LaneAgent::proxy).toList();
+        this.transports =
+                name -> new LocalTransport(NettyTransport.factory().open(name), broker.advertisedHost(), port, proxies);
+    }
+
+    synchronized Client open(ClientConfig config) {
+        if (closed) {
+            throw new IllegalStateException(
+                    "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
+        }
+        clients.removeIf(TidemarkClient::hasStopped);
+        TidemarkClient client = TidemarkClient.embedded(broker.advertisedHost(), port, config, transports);
+        clients.add(client);
+        return client;
+    }
+
+    /** Holds no lock while it waits: a callback of one of the clients may be closing the broker too. */
+    void close() {
+        List<TidemarkClient> open;
+        synchronized (this) {
+            closed = true;
+            open = List.copyOf(clients);
+            clients.clear();
+        }
+        open.forEach(TidemarkClient::stop);
+    }
+}

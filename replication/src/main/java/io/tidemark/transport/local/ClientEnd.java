@@ -1,0 +1,147 @@
+package io.tidemark.transport.local;
+
+import io.tidemark.transport.ConnectionHandler;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.MessageReader;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The client's end of an in-process connection. Owned by the client's thread. */
+final class ClientEnd extends LocalConnection {
+    private final List<? extends LocalLane> lanes;
+    private final ConnectionHandler handler;
+
+    /** Requests that the lane had no room for, in order. */
+    private final ArrayDeque<LocalMessage> backlog = new ArrayDeque<>();
+
+    private @Nullable LocalLane lane;
+    private boolean opened;
+    private boolean closed;
+    private boolean reading = true;
+
+    ClientEnd(LocalChannel channel, long number, List<? extends LocalLane> lanes, ConnectionHandler handler) {
+        super(channel, number);
+        this.lanes = lanes;
+        this.handler = handler;
+    }
+
+    @Override
+    LocalMessage newMessage() {
+        return channel.newRequest();
+    }
+
+    @Override
+    void enqueue(LocalMessage request) {
+        if (lane == null) {
+            lane = laneNamedBy(request.frame());
+        }
+        backlog.add(request);
+        // There is no system call to amortize, so the lane can start before the sender flushes.
+        flush();
+    }
+
+    /** Stale metadata can name a lane that does not exist; lane 0 then rejects the Hello, as it does over TCP. */
+    private LocalLane laneNamedBy(Frame hello) {
+        int index = new MessageReader()
+                .hello(hello.buffer(), hello.headerIndex(), hello.headerLength())
+                .lane();
+        return lanes.get(index < lanes.size() ? index : 0);
+    }
+
+    @Override
+    public void flush() {
+        while (lane != null && !backlog.isEmpty() && channel.offerRequest(lane, backlog.getFirst())) {
+            backlog.removeFirst();
+        }
+    }
+
+    /** Calls the handler for everything that has happened, except the close; returns the number of events. */
+    int poll() {
+        if (lane != null && lane.isClosed()) {
+            close();
+        }
+        if (closed) {
+            return 0;
+        }
+        if (!opened) {
+            opened = true;
+            handler.onOpen(this);
+            return 1;
+        }
+        // Read first, so that replies sent before the close are still delivered.
+        boolean closedByLane = channel.isClosedByLane();
+        int work = deliverReplies();
+        if (closedByLane) {
+            close();
+        } else if (hasBacklog()) {
+            flush();
+            if (!hasBacklog()) {
+                handler.onWritable(this);
+                work++;
+            }
+        }
+        return work;
+    }
+
+    private int deliverReplies() {
+        int count = 0;
+        while (reading && !closed) {
+            LocalMessage reply = channel.pollReply();
+            if (reply == null) {
+                break;
+            }
+            try {
+                handler.onFrame(this, reply.frame());
+            } finally {
+                reply.release();
+            }
+            count++;
+        }
+        if (count > 0 && !closed) {
+            handler.onReadComplete(this);
+        }
+        return count;
+    }
+
+    boolean hasBacklog() {
+        return !backlog.isEmpty();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    void notifyClosed() {
+        handler.onClosed(this, null);
+    }
+
+    @Override
+    public boolean isOpen() {
+        return opened && !closed;
+    }
+
+    @Override
+    public boolean isWritable() {
+        return isOpen() && backlog.isEmpty();
+    }
+
+    @Override
+    public void setReading(boolean on) {
+        reading = on;
+        channel.wakeClient();
+    }
+
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            channel.closeByClient();
+            backlog.forEach(LocalMessage::release);
+            backlog.clear();
+            if (lane != null) {
+                lane.wakeUp();
+            }
+        }
+    }
+}

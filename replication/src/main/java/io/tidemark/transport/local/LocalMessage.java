@@ -1,0 +1,89 @@
+package io.tidemark.transport.local;
+
+import io.tidemark.log.LogSlice;
+import io.tidemark.transport.Frame;
+import java.nio.ByteBuffer;
+import java.util.Queue;
+import org.agrona.BitUtil;
+import org.agrona.BufferUtil;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/**
+ * A pooled request or reply of an in-process connection. It has one owner at a time: the sender until it is published,
+ * then the receiver until {@link #release}.
+ *
+ * <p>A request holds a copy of its batch. The producer reuses or frees its own memory when a send times out, and a
+ * stalled lane may read the request later than that.
+ */
+public final class LocalMessage {
+    /** Larger batches are written through a file channel, which would copy a heap buffer again. */
+    private static final int HEAP_BYTES_MAX = 4 * 1024;
+
+    private static final int POOLED_BYTES_MAX = 512 * 1024;
+    private static final byte[] EMPTY = {};
+
+    private final LocalChannel channel;
+    private final Queue<LocalMessage> pool;
+    private final UnsafeBuffer buffer = new UnsafeBuffer(EMPTY);
+    private final LogSlice lease = new LogSlice();
+    private final Frame frame = new Frame();
+
+    LocalMessage(LocalChannel channel, Queue<LocalMessage> pool) {
+        this.channel = channel;
+        this.pool = pool;
+    }
+
+    LocalChannel channel() {
+        return channel;
+    }
+
+    /** The content, valid until the message is released. */
+    public Frame frame() {
+        return frame;
+    }
+
+    int size() {
+        return frame.headerLength() + frame.payloadLength();
+    }
+
+    void fill(DirectBuffer header, int index, int length, DirectBuffer payload, int payloadIndex, int payloadLength) {
+        ensureCapacity(length + payloadLength);
+        buffer.putBytes(0, header, index, length);
+        buffer.putBytes(length, payload, payloadIndex, payloadLength);
+        frame.wrap(buffer, 0, length, payloadLength);
+    }
+
+    /** Takes over the lease of a slice as the payload. */
+    void attach(LogSlice slice) {
+        slice.transferTo(lease);
+        frame.lease(lease);
+    }
+
+    private void ensureCapacity(int size) {
+        if (size > buffer.capacity()) {
+            free();
+            if (size <= HEAP_BYTES_MAX) {
+                buffer.wrap(new byte[BitUtil.findNextPositivePowerOfTwo(size)]);
+            } else {
+                buffer.wrap(ByteBuffer.allocateDirect(BitUtil.align(size, 4 * HEAP_BYTES_MAX)));
+            }
+        }
+    }
+
+    /** Closes the lease, if the receiver has not taken it, and returns the message to its pool. */
+    void release() {
+        lease.close();
+        if (buffer.capacity() > POOLED_BYTES_MAX || channel.isClosed() || !pool.offer(this)) {
+            free();
+        }
+    }
+
+    void free() {
+        ByteBuffer direct = buffer.byteBuffer();
+        buffer.wrap(EMPTY);
+        if (direct != null) {
+            BufferUtil.free(direct);
+        }
+    }
+}
