@@ -195,10 +195,12 @@ class SimEpochStoryTest {
     void shouldNotCountAFetchOfTheEpochInWhichTheSameProcessLedBefore() {
         try (SimStory story = new SimStory(5, 3, 1)) {
             SimBroker controller = story.awaitFreeController();
+            // Until this commit, the partition state may still name a leader that was just restarted.
+            story.commit(2);
+            story.await("all are in sync", () -> story.record().isr().size() == 3);
             SimBroker a = story.leader();
             SimBroker b = story.replica(0, a);
             SimBroker f = story.replica(1, a);
-            story.commit(2);
             story.cluster.network().slowDown(a.machine.host, b.machine.host, 10_000_000);
             story.appendAtLeader();
             story.await("F has the tail", () -> story.log(f).end() == 3);
