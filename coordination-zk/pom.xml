@@ -21,12 +21,6 @@
       <artifactId>zookeeper</artifactId>
     </dependency>
     <dependency>
-      <!-- ZooKeeper's client looks for it as soon as a connection is encrypted. -->
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

@@ -11,6 +11,11 @@
   <artifactId>tidemark-jmh</artifactId>
   <name>Tidemark jmh</name>
   <description>Benchmarks</description>
+  <properties>
+    <!-- Not a library. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>

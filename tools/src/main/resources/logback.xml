@@ -13,6 +13,8 @@
   <!-- ... and its socket shows the stack of each handshake that fails, whose reason is in our failure. -->
   <logger name="org.apache.zookeeper.ClientCnxnSocketNetty" level="OFF"/>
   <logger name="io.netty" level="WARN"/>
+  <logger name="io.grpc.netty.shaded" level="WARN"/>
+  <logger name="io.tidemark.shaded" level="WARN"/>
   <root level="${tidemark.log.level:-WARN}">
     <appender-ref ref="stderr"/>
   </root>

@@ -8,7 +8,7 @@ import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;

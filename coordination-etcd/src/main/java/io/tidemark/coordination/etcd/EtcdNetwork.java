@@ -1,13 +1,12 @@
 package io.tidemark.coordination.etcd;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.spi.SystemSeam;
 import java.time.Duration;
@@ -68,7 +67,7 @@ final class EtcdNetwork {
         if (running == null) {
             String name = config.clientName() + "-etcd-network";
             ThreadFactory threads = task -> SystemSeam.newDaemonThread(name, task);
-            running = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory());
+            running = new NioEventLoopGroup(1, threads);
             group = running;
         }
         return running;

@@ -1,10 +1,10 @@
 package io.tidemark.coordination.etcd;
 
 import io.etcd.jetcd.api.AuthenticateRequest;
-import io.grpc.netty.GrpcSslContexts;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;

@@ -27,7 +27,6 @@ final class ArchitectureTest {
                     "com.google.protobuf..",
                     "io.etcd.jetcd.api..",
                     "io.grpc..",
-                    "io.netty..",
                     "org.jspecify..",
                     "org.slf4j..");
 
@@ -42,7 +41,7 @@ final class ArchitectureTest {
             .doNotHaveSimpleName("EtcdConnection")
             .should()
             .dependOnClassesThat()
-            .resideInAPackage("io.netty..");
+            .resideInAPackage("io.grpc.netty..");
 
     @ArchTest
     static final ArchRule CLOCKS_THREADS_AND_CHANCE_ARE_PASSED_IN = noClasses()
