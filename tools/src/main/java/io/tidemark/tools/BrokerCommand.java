@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
             "Runs a broker until it gets SIGTERM or Ctrl-C, then closes it cleanly.",
             "Prints one line when it is ready: ready broker=ID address=HOST:PORT data=DIR"
         })
-final class BrokerCommand implements Callable<Integer> {
+class BrokerCommand implements Callable<Integer> {
     /** How the line begins that says that the broker serves. */
     static final String READY = "ready broker=";
 
@@ -127,8 +127,13 @@ final class BrokerCommand implements Callable<Integer> {
                     .println(READY + broker.brokerId() + " address=" + broker.address() + " data="
                             + checked.dataDirectory().toAbsolutePath());
             terminal.out().flush();
-            shutdown.awaitRequest();
+            runUntilShutdown(broker, shutdown);
         }
+    }
+
+    /** Occupies the main thread while the broker serves. The broker is closed when this returns. */
+    void runUntilShutdown(Broker broker, Shutdown shutdown) throws InterruptedException {
+        shutdown.awaitRequest();
     }
 
     private Properties properties() {

@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
         footerHeading = "%nExamples:%n",
         footer = {
             "  tidemark demo",
+            "  tidemark demo --embedded --input access.log",
             "  tidemark demo --kill all --keep /tmp/folders --json result.json",
             "  tidemark demo --coordination etcd",
             "  tidemark demo --coordination zk://localhost:2181/test --record-size 100"
@@ -61,6 +62,13 @@ final class DemoCommand implements Callable<Integer> {
                 "URI: a fresh path in your own service, removed afterwards; each broker in a process of its own."
             })
     private String coordination = "zk";
+
+    @Option(
+            names = "--embedded",
+            description = "Run each broker inside a host process that produces its share of the records through"
+                    + " Broker.client(), and count the records that took the local path. A kill ends the host's"
+                    + " producer too. Not with --coordination local.")
+    private boolean embedded;
 
     @Mixin
     private SecurityOptions security = new SecurityOptions();
@@ -118,7 +126,8 @@ final class DemoCommand implements Callable<Integer> {
                 recordSize,
                 kill,
                 Optional.ofNullable(keep),
-                Optional.ofNullable(json));
+                Optional.ofNullable(json),
+                embedded);
         List<String> problems = options.problems();
         if (!problems.isEmpty() && spec != null) {
             throw new ParameterException(spec.commandLine(), String.join("; ", problems));

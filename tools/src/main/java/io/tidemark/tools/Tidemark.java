@@ -92,6 +92,7 @@ public final class Tidemark implements Runnable {
                         .addSubcommand(new CoordinationCheckCommand(terminal)))
                 .addSubcommand(new PerfCommand(terminal))
                 .addSubcommand(new DemoCommand(terminal))
+                .addSubcommand(new DemoHostCommand(terminal))
                 .addSubcommand(new DrillCommand(terminal))
                 .addSubcommand(new SimulateCommand(terminal))
                 .addSubcommand(new ZooKeeperCommand(terminal));

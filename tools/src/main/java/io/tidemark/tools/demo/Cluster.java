@@ -40,6 +40,9 @@ interface Cluster extends AutoCloseable {
      */
     void kill(int broker);
 
+    /** Returns whether a broker still runs; a process does so for a moment after {@link #kill}. */
+    boolean isAlive(int broker);
+
     /**
      * Starts a killed broker again, on the same folder and port, and waits until it serves.
      *

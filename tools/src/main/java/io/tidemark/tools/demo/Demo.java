@@ -87,20 +87,27 @@ public final class Demo {
             case "etcd" -> new OwnEtcd(folder, random, narrator);
             default -> new UserCoordination(URI.create(options.coordination()), options.security(), runId);
         };
-        return new ProcessCluster(folder, options.brokers(), place, random, narrator, List.of());
+        List<String> subcommand =
+                options.embedded() ? EmbeddedWorkload.subcommand(folder, runId, options) : List.of("broker");
+        return new ProcessCluster(folder, options.brokers(), place, random, narrator, subcommand);
     }
 
     private DemoResult run(Cluster cluster, DemoInput input, RunFolder folder) {
+        SendLedger sent =
+                new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
+        Workload workload = options.embedded()
+                ? new EmbeddedWorkload(folder.path(), cluster, input, sent, narrator)
+                : new RemoteWorkload(input, sent, narrator);
         cluster.start();
         folder.onUsed();
         try (Coordination coordination = cluster.openCoordination();
                 ClusterWatch watch = ClusterWatch.open(coordination, DemoRun.TOPIC)) {
-            DemoRun run = new DemoRun(options, cluster, watch, input, narrator);
+            DemoRun run = new DemoRun(options, cluster, watch, input, sent, narrator);
             try (Client client = Client.connect(cluster.addresses())) {
                 run.createTopics(client);
-                run.sendAll(client);
+                run.sendAll(workload, client);
                 run.readBack(client);
-                run.measureLatency(client);
+                run.measureLatency(workload, client);
             }
             cluster.closeBrokers();
             return run.finish();

@@ -2,6 +2,7 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,6 +70,16 @@ final class DemoInput {
             lines.add(Arrays.copyOfRange(bytes, from, bytes.length));
         }
         return lines;
+    }
+
+    /** Returns, as the content of a file, the lines that a run of {@code records} records uses. */
+    byte[] usedLines(int records) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        for (byte[] line : lines.subList(0, Math.min(records, lines.size()))) {
+            text.writeBytes(line);
+            text.write('\n');
+        }
+        return text.toByteArray();
     }
 
     /**

@@ -20,6 +20,7 @@ import java.util.Set;
  * @param kill who is killed at the half
  * @param keep where the folders stay, or empty if they are removed
  * @param json where the result is written too, or empty
+ * @param embedded whether each broker's process produces records through {@code Broker.client()}
  */
 public record DemoOptions(
         int brokers,
@@ -30,7 +31,8 @@ public record DemoOptions(
         int recordSize,
         KillMode kill,
         Optional<Path> keep,
-        Optional<Path> json) {
+        Optional<Path> json,
+        boolean embedded) {
     /** Records that must be in flight at the kill. */
     public static final int IN_FLIGHT_MIN = 1_000;
 
@@ -58,13 +60,19 @@ public record DemoOptions(
         if (kill == KillMode.FOLLOWER && brokers < 2) {
             problems.add("--kill follower needs two brokers or more: brokers=" + brokers);
         }
-        int recordsMin = kill == KillMode.NONE ? 1 : RECORDS_MIN_WITH_KILL;
+        // Each host has to send to every partition, or possibly no record takes the local path.
+        int recordsMinWithoutKill = embedded ? brokers * DemoRun.PARTITIONS : 1;
+        int recordsMin = kill == KillMode.NONE ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
         if (records < recordsMin || records > RECORDS_MAX) {
             problems.add("--records must lie between " + recordsMin + " and " + RECORDS_MAX + ": records=" + records);
         }
         if (recordSize != 0 && (recordSize < RECORD_SIZE_MIN || recordSize > RECORD_SIZE_MAX)) {
             problems.add("--record-size must lie between " + RECORD_SIZE_MIN + " and " + RECORD_SIZE_MAX
                     + ": recordSize=" + recordSize);
+        }
+        if (embedded && (coordination.equals("local") || coordination.startsWith("local:"))) {
+            problems.add("--embedded runs separate processes, which cannot share a local store: coordination="
+                    + coordination + "; use zk, etcd or the URI of a server");
         }
         if (!OWN.contains(coordination)) {
             checkUri(problems);

@@ -30,6 +30,13 @@ final class DemoReport {
         Map<String, String> rows = new LinkedHashMap<>();
         rows.put("sent", number(result.send().sent()));
         rows.put("acknowledged", number(result.send().acknowledged()));
+        result.embedded().ifPresent(hosts -> {
+            rows.put("local path", number(hosts.localRecords()) + " records");
+            if (result.recovery().isPresent()) {
+                rows.put("acked to killed hosts", number(hosts.acknowledgedToKilled()));
+                rows.put("in doubt", number(hosts.inDoubt()) + " (in flight in a killed host, never acknowledged)");
+            }
+        });
         rows.put("read", number(result.reading().read()));
         rows.put("lost", number(result.reading().lost()));
         rows.put("duplicated", number(result.reading().duplicated()));
@@ -176,6 +183,11 @@ final class DemoReport {
         fields.put("truncations", result.cluster().truncations());
         fields.put("commitLatencyP50Micros", result.latency().p50Micros());
         fields.put("commitLatencyP99Micros", result.latency().p99Micros());
+        result.embedded().ifPresent(hosts -> {
+            fields.put("localRecords", hosts.localRecords());
+            fields.put("ackedToKilledHosts", hosts.acknowledgedToKilled());
+            fields.put("inDoubt", hosts.inDoubt());
+        });
         return fields;
     }
 

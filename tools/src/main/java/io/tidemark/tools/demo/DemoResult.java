@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param cluster what the brokers and their states tell
  * @param replicas what the comparison of the folders found
  * @param latency the commit latency with one record outstanding
+ * @param embedded the additional figures of {@code --embedded}; empty without it
  */
 record DemoResult(
         KillMode kill,
@@ -22,7 +23,17 @@ record DemoResult(
         Optional<Outage.Recovery> recovery,
         ClusterChanges cluster,
         Replicas replicas,
-        CommitLatency latency) {
+        CommitLatency latency,
+        Optional<Embedded> embedded) {
+    /**
+     * The additional figures of a run with host processes.
+     *
+     * @param localRecords records appended through the in-process path; a killed host counts up to its last report
+     * @param acknowledgedToKilled records acknowledged to a host before it was killed
+     * @param inDoubt records that a host had in flight when it died; each may be in the log at most once
+     */
+    record Embedded(long localRecords, int acknowledgedToKilled, int inDoubt) {}
+
     /**
      * What became of the sends.
      *
@@ -72,7 +83,10 @@ record DemoResult(
      */
     List<String> problems() {
         List<String> problems = new ArrayList<>();
-        if (send.acknowledged() != send.sent()) {
+        if (embedded.isPresent() && embedded.get().localRecords() == 0) {
+            problems.add("no record took the local path: acked=" + send.acknowledged());
+        }
+        if (send.acknowledged() + embedded.map(Embedded::inDoubt).orElse(0) != send.sent()) {
             problems.add("not all records were acknowledged: sent=" + send.sent() + ", acked=" + send.acknowledged()
                     + ", first failure=" + send.firstFailure().orElse("none"));
         }

@@ -2,7 +2,6 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
-import io.tidemark.client.Producer;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -27,11 +26,9 @@ final class DemoRun {
     /** The topic on which the commit latency is measured. */
     static final String LATENCY_TOPIC = "demo-latency";
 
-    private static final int PARTITIONS = 3;
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    static final int PARTITIONS = 3;
 
-    /** Longer than the producer's delivery timeout, so that the producer's own errors are seen first. */
-    private static final Duration ACKNOWLEDGE_TIMEOUT = Duration.ofSeconds(150);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     /** Longer than all waits of an outage together. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(5);
@@ -39,13 +36,14 @@ final class DemoRun {
     private final DemoOptions options;
     private final Cluster cluster;
     private final ClusterWatch watch;
-    private final DemoInput input;
     private final Narrator narrator;
     private final SendLedger sent;
     private final ReadLedger read;
     private @Nullable Outage outage;
+    private Optional<Worker.Task<Outage.Recovery>> recovering = Optional.empty();
     private Optional<Outage.Recovery> recovery = Optional.empty();
     private Optional<CommitLatency> latency = Optional.empty();
+    private Optional<DemoResult.Embedded> embedded = Optional.empty();
     private long[] endOffsets = new long[0];
     private long sendBeganNs;
     private int acknowledgedAtKill;
@@ -59,15 +57,21 @@ final class DemoRun {
      * @param cluster the brokers, running
      * @param watch sees the states of {@link #TOPIC}
      * @param input what to send
+     * @param sent the ledger that the workload fills
      * @param narrator tells what happens
      */
-    DemoRun(DemoOptions options, Cluster cluster, ClusterWatch watch, DemoInput input, Narrator narrator) {
+    DemoRun(
+            DemoOptions options,
+            Cluster cluster,
+            ClusterWatch watch,
+            DemoInput input,
+            SendLedger sent,
+            Narrator narrator) {
         this.options = options;
         this.cluster = cluster;
         this.watch = watch;
-        this.input = input;
         this.narrator = narrator;
-        this.sent = new SendLedger(options.records(), PARTITIONS);
+        this.sent = sent;
         this.read = new ReadLedger(sent, input);
     }
 
@@ -102,51 +106,40 @@ final class DemoRun {
                 options.minIsr());
     }
 
-    /**
-     * Sends all records; half-way kills, and meanwhile recovers; waits for all acknowledgements and the recovery.
-     *
-     * @param client connected to the cluster
-     */
-    void sendAll(Client client) {
-        int half = options.records() / 2;
-        Sender sender = new Sender(TOPIC, input, sent, options.records(), narrator);
-        try (Producer producer = client.producer();
-                Worker worker = Worker.named("demo-recovery")) {
+    /** Sends all records, with the kill half-way, and waits for their outcomes and for the recovery. */
+    void sendAll(Workload workload, Client client) {
+        try (Worker worker = Worker.named("demo-recovery")) {
             sendBeganNs = Machine.nanoTime();
-            sender.send(producer, 0, half, () -> false);
-            Optional<Worker.Task<Outage.Recovery>> recovering = Optional.empty();
-            if (options.kill() == KillMode.NONE) {
-                sender.send(producer, half, options.records(), () -> false);
-            } else {
-                recovering = Optional.of(sendWithOutage(sender, producer, worker));
+            workload.sendAll(client, () -> planKill(worker), this::evidence);
+            if (outage != null && !outage.hasBegun()) {
+                throw new CommandFailure("there were never " + DemoOptions.IN_FLIGHT_MIN
+                        + " records in flight in the second half, so no broker was killed: records=" + options.records()
+                        + "; send more with --records");
             }
-            sender.awaitAcknowledged(ACKNOWLEDGE_TIMEOUT, this::evidence);
             recovery = recovering.map(task -> task.await(RECOVERY_TIMEOUT));
         }
+        embedded = workload.embeddedResult(client);
     }
 
-    private Worker.Task<Outage.Recovery> sendWithOutage(Sender sender, Producer producer, Worker worker) {
+    private Optional<Workload.Kill> planKill(Worker worker) {
+        if (options.kill() == KillMode.NONE) {
+            return Optional.empty();
+        }
         Outage prepared = Outage.prepare(options.kill(), cluster, watch, narrator);
-        Worker.Task<Outage.Recovery> task = worker.prepare(prepared::recover);
         leaderEpochBefore = prepared.leaderEpochBefore();
         outage = prepared;
-        int half = options.records() / 2;
-        boolean hasBegun = sender.send(producer, half, options.records(), () -> {
-            int inFlight = sent.inFlight();
-            if (inFlight < DemoOptions.IN_FLIGHT_MIN) {
-                return false;
-            }
-            acknowledgedAtKill = sent.acknowledged();
-            prepared.begin(inFlight);
-            task.start();
-            return true;
-        });
-        if (!hasBegun) {
-            throw new CommandFailure("there were never " + DemoOptions.IN_FLIGHT_MIN
-                    + " records in flight in the second half, so nobody was killed: records=" + options.records()
-                    + "; send more with --records");
+        recovering = Optional.of(worker.prepare(prepared::recover));
+        return recovering.map(task -> new Workload.Kill(prepared.victims(), () -> killIfUnderLoad(prepared), task));
+    }
+
+    private boolean killIfUnderLoad(Outage prepared) {
+        int inFlight = sent.inFlight();
+        if (inFlight < DemoOptions.IN_FLIGHT_MIN) {
+            return false;
         }
-        return task;
+        acknowledgedAtKill = sent.acknowledged();
+        prepared.begin(inFlight);
+        return true;
     }
 
     /**
@@ -155,21 +148,14 @@ final class DemoRun {
      * @param client connected to the cluster
      */
     void readBack(Client client) {
-        endOffsets = ReadBack.read(client, TOPIC, read, narrator, sent.acknowledged());
+        endOffsets = ReadBack.read(client, TOPIC, read, narrator, sent.sent());
         for (int broker : cluster.brokers()) {
             truncations += client.admin().brokerCounters(broker).getOrDefault("log.truncations", 0L);
         }
     }
 
-    /**
-     * Measures the commit latency.
-     *
-     * @param client connected to the cluster
-     */
-    void measureLatency(Client client) {
-        try (Producer producer = client.producer()) {
-            latency = Optional.of(CommitLatency.measure(producer, LATENCY_TOPIC));
-        }
+    void measureLatency(Workload workload, Client client) {
+        latency = Optional.of(workload.measureLatency(client));
     }
 
     /**
@@ -193,7 +179,8 @@ final class DemoRun {
                 new DemoResult.ClusterChanges(
                         leaderEpochBefore, leaderEpoch(), watch.isrShrinks(), watch.isrGrows(), truncations),
                 replicas,
-                latency.orElseThrow());
+                latency.orElseThrow(),
+                embedded);
     }
 
     private DemoResult.Sends sends() {

@@ -85,7 +85,12 @@ public final class FailoverDrill {
                 place,
                 random,
                 narrator,
-                List.of("session.ttl.ms=" + ttlMs, "replica.lag.max.ms=" + Math.max(ttlMs, 10_000)));
+                List.of(
+                        "broker",
+                        "--set",
+                        "session.ttl.ms=" + ttlMs,
+                        "--set",
+                        "replica.lag.max.ms=" + Math.max(ttlMs, 10_000)));
         AtomicBoolean isCleaned = new AtomicBoolean();
         Shutdown hook = Shutdown.onSignal(() -> {
             narrator.fallSilent();

@@ -105,6 +105,11 @@ final class LocalCluster implements Cluster {
     }
 
     @Override
+    public boolean isAlive(int broker) {
+        return running.containsKey(broker);
+    }
+
+    @Override
     public void restart(int broker) {
         startBroker(broker);
     }

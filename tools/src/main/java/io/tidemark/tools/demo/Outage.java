@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The middle of a run: who is killed, what has to change because of it, the restart, and the way back. The sender's
- * thread calls {@link #prepare} and {@link #begin}, between two sends; {@link #recover} runs on a thread of its own,
+ * thread calls {@link #prepare} and, under load, {@link #begin}; {@link #recover} runs on a thread of its own,
  * while the sending goes on.
  */
 final class Outage {
@@ -89,6 +89,14 @@ final class Outage {
                 victims,
                 mode.name().toLowerCase(Locale.ROOT),
                 inFlight);
+    }
+
+    boolean hasBegun() {
+        return inFlightAtKill > 0;
+    }
+
+    List<Integer> victims() {
+        return victims;
     }
 
     /**

@@ -32,7 +32,7 @@ final class ProcessCluster implements Cluster {
     private final Path folder;
     private final Narrator narrator;
     private final CoordinationPlace place;
-    private final List<String> settings;
+    private final List<String> subcommand;
     private final Map<Integer, Integer> ports = new TreeMap<>();
     private final Map<Integer, ChildProcess> children = new ConcurrentSkipListMap<>();
     private final List<ChildProcess> all = new ArrayList<>();
@@ -46,7 +46,7 @@ final class ProcessCluster implements Cluster {
      * @param place the coordination service; closed with the cluster
      * @param random chooses ports
      * @param narrator tells what is started
-     * @param settings of the brokers beyond those that they need, each {@code key=value}
+     * @param subcommand {@code broker} or a command that extends it, with any additional options
      */
     ProcessCluster(
             Path folder,
@@ -54,11 +54,11 @@ final class ProcessCluster implements Cluster {
             CoordinationPlace place,
             RandomGenerator random,
             Narrator narrator,
-            List<String> settings) {
+            List<String> subcommand) {
         this.folder = folder;
         this.place = place;
         this.narrator = narrator;
-        this.settings = List.copyOf(settings);
+        this.subcommand = List.copyOf(subcommand);
         IntStream.rangeClosed(1, count).forEach(broker -> ports.put(broker, Ports.findFree(random)));
     }
 
@@ -91,8 +91,8 @@ final class ProcessCluster implements Cluster {
 
     private void startBroker(int broker) {
         Folders.create(folder.resolve("logs"));
-        List<String> arguments = new ArrayList<>(List.of(
-                "broker",
+        List<String> arguments = new ArrayList<>(subcommand);
+        arguments.addAll(List.of(
                 "--exit-with-parent",
                 "--id",
                 Integer.toString(broker),
@@ -107,7 +107,6 @@ final class ProcessCluster implements Cluster {
         // The names of files, not what is in them.
         place.security()
                 .forEach((name, value) -> arguments.addAll(List.of("--set", "coordination." + name + "=" + value)));
-        settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
         ChildProcess.Command command = new ChildProcess.Command(
                 "broker " + broker,
                 Tidemark.class,
@@ -149,6 +148,11 @@ final class ProcessCluster implements Cluster {
     @Override
     public void kill(int broker) {
         child(broker).kill();
+    }
+
+    @Override
+    public boolean isAlive(int broker) {
+        return child(broker).isAlive();
     }
 
     @Override

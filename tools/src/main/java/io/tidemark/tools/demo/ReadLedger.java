@@ -23,7 +23,7 @@ final class ReadLedger {
      * @param read records read
      * @param lost records acknowledged but not read
      * @param duplicated records read once more
-     * @param outOfOrder records read behind one that was sent later to the same partition
+     * @param outOfOrder records read behind one that the same producer sent later to the same partition
      * @param misplaced records not in the partition they were sent to, or not at the offset that was acknowledged
      * @param foreign values that this run did not send, or not in these very bytes
      */
@@ -48,7 +48,7 @@ final class ReadLedger {
         this.sent = sent;
         this.input = input;
         this.seen = new BitSet(sent.sent());
-        this.lastNumbers = new int[sent.partitionCount()];
+        this.lastNumbers = new int[sent.partitionCount() * sent.producerCount()];
         Arrays.fill(lastNumbers, -1);
     }
 
@@ -71,10 +71,11 @@ final class ReadLedger {
             return;
         }
         seen.set(number);
-        if (number < lastNumbers[partition]) {
+        int stream = partition * sent.producerCount() + sent.producer(number);
+        if (number < lastNumbers[stream]) {
             outOfOrder++;
         }
-        lastNumbers[partition] = Math.max(lastNumbers[partition], number);
+        lastNumbers[stream] = Math.max(lastNumbers[stream], number);
         boolean isElsewhere = sent.isAcknowledged(number)
                 && sent.offset(number) != SendLedger.UNKNOWN_OFFSET
                 && sent.offset(number) != offset;

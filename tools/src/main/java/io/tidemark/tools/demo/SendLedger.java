@@ -19,6 +19,7 @@ final class SendLedger {
 
     private static final long NOT_ACKNOWLEDGED = -2;
 
+    private final int producerCount;
     private final byte[] partitions;
     private final long[] offsets;
     private final AtomicIntegerArray inFlight;
@@ -34,14 +35,22 @@ final class SendLedger {
         private long sinceNs;
         private long lastNs;
         private long longestNs;
+        private boolean isAbandoned;
 
         synchronized void onSend(long nowNs) {
-            if (awaited++ == 0) {
+            if (awaited++ == 0 && !isAbandoned) {
                 sinceNs = nowNs;
             }
         }
 
+        /** The gap stays open until the next outcome, even if no record is awaited meanwhile. */
+        synchronized void onAbandoned() {
+            awaited--;
+            isAbandoned = true;
+        }
+
         synchronized void onDone(long nowNs) {
+            isAbandoned = false;
             awaited--;
             longestNs = Math.max(longestNs, nowNs - sinceNs);
             sinceNs = nowNs;
@@ -62,8 +71,10 @@ final class SendLedger {
      *
      * @param records how many records there will be at most
      * @param partitionCount how many partitions there are, up to 127
+     * @param producerCount how many producers share the records; see {@link #producer}
      */
-    SendLedger(int records, int partitionCount) {
+    SendLedger(int records, int partitionCount, int producerCount) {
+        this.producerCount = producerCount;
         partitions = new byte[records];
         offsets = new long[records];
         Arrays.fill(offsets, NOT_ACKNOWLEDGED);
@@ -73,7 +84,7 @@ final class SendLedger {
     }
 
     /**
-     * A record is about to be sent. Records of a partition are sent in the order of their numbers.
+     * A record is about to be sent. Each producer sends its records in the order of their numbers.
      *
      * @param number the record
      * @param partition where it goes
@@ -112,6 +123,26 @@ final class SendLedger {
         gaps[partitions[number]].onDone(nowNs);
         failed.incrementAndGet();
         inFlight.decrementAndGet(partitions[number]);
+    }
+
+    /** The producer of a record in flight was killed. The record may or may not be in the log. */
+    void onInDoubt(int number) {
+        gaps[partitions[number]].onAbandoned();
+        inFlight.decrementAndGet(partitions[number]);
+    }
+
+    /** Returns how many records the run sends in total. */
+    int total() {
+        return offsets.length;
+    }
+
+    int producerCount() {
+        return producerCount;
+    }
+
+    /** Returns which producer, from 0, sends a record. */
+    int producer(int number) {
+        return number % producerCount;
     }
 
     /**

@@ -44,8 +44,13 @@ final class Sender {
         this.ledger = ledger;
         this.total = total;
         this.narrator = narrator;
+        this.window = window(input, ledger.partitionCount());
+    }
+
+    /** Returns how many records one producer may have in flight to one partition. */
+    static int window(DemoInput input, int partitionCount) {
         int records = Math.max(DemoOptions.IN_FLIGHT_MIN, Math.min(WINDOW, WINDOW_BYTES / input.valueSizeMax()));
-        this.window = Math.max(1, records / ledger.partitionCount());
+        return Math.max(1, records / partitionCount);
     }
 
     /**
@@ -55,9 +60,8 @@ final class Sender {
      * @param fromNumber the first record
      * @param toNumber the end, exclusive
      * @param afterEach asked after each record; once it returned true it is not asked again
-     * @return true if {@code afterEach} returned true
      */
-    boolean send(Producer producer, int fromNumber, int toNumber, BooleanSupplier afterEach) {
+    void send(Producer producer, int fromNumber, int toNumber, BooleanSupplier afterEach) {
         boolean isSettled = false;
         for (int number = fromNumber; number < toNumber; number++) {
             int partition = awaitRoom();
@@ -68,7 +72,6 @@ final class Sender {
                 tellProgress();
             }
         }
-        return isSettled;
     }
 
     private int awaitRoom() {
@@ -97,7 +100,7 @@ final class Sender {
         });
     }
 
-    private static long offsetOf(@org.jspecify.annotations.Nullable RecordPosition position) {
+    static long offsetOf(@org.jspecify.annotations.Nullable RecordPosition position) {
         return position == null ? SendLedger.UNKNOWN_OFFSET : position.offset();
     }
 

@@ -4,6 +4,7 @@
  *
  * <p>{@link io.tidemark.tools.demo.Demo} runs the steps in order on the calling thread. Around it:
  * {@link io.tidemark.tools.demo.Cluster} starts, kills and restarts brokers,
+ * {@link io.tidemark.tools.demo.Workload} produces the records, from this process or from host processes,
  * {@link io.tidemark.tools.demo.ClusterWatch} follows the state records in the coordination service,
  * {@link io.tidemark.tools.demo.SendLedger} keeps what was sent and acknowledged,
  * {@link io.tidemark.tools.demo.ReadLedger} judges what was read, and {@link io.tidemark.tools.demo.DemoResult} decides

@@ -59,6 +59,15 @@ public final class Shutdown implements AutoCloseable {
     }
 
     /**
+     * Checks for a signal or a request without waiting.
+     *
+     * @return true once either has arrived
+     */
+    public boolean isRequested() {
+        return requested.getCount() == 0;
+    }
+
+    /**
      * Waits for a signal or a request.
      *
      * @throws InterruptedException if this thread is interrupted

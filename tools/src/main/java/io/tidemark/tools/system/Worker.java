@@ -79,6 +79,15 @@ public final class Worker implements AutoCloseable {
         }
 
         /**
+         * Checks whether the task has completed or failed.
+         *
+         * @return true if {@link #await} would not wait
+         */
+        public boolean isDone() {
+            return future.isDone();
+        }
+
+        /**
          * Tells whether it has failed already.
          *
          * @return true if {@link #await} would throw at once

@@ -108,7 +108,14 @@ class DemoResultTest {
             assertTrue(json.contains(field), field + " in " + json);
         }
         String none = DemoReport.toJson(new DemoResult(
-                KillMode.NONE, sends(100), CLEAN, Optional.empty(), CHANGED, EQUAL, new CommitLatency(1, 2)));
+                KillMode.NONE,
+                sends(100),
+                CLEAN,
+                Optional.empty(),
+                CHANGED,
+                EQUAL,
+                new CommitLatency(1, 2),
+                Optional.empty()));
         assertTrue(none.contains("\"newLeaderMillis\" : null"), none);
     }
 
@@ -129,6 +136,26 @@ class DemoResultTest {
         return out.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
     }
 
+    @Test
+    void shouldExcuseOnlyRecordsInDoubtAndRequireTheLocalPath() {
+        assertEquals(
+                List.of(), embedded(90, new DemoResult.Embedded(30, 20, 10)).problems());
+        assertProblem(embedded(89, new DemoResult.Embedded(30, 20, 10)), "not all records were acknowledged");
+        assertProblem(embedded(90, new DemoResult.Embedded(0, 20, 10)), "no record took the local path");
+    }
+
+    private static DemoResult embedded(int acknowledged, DemoResult.Embedded hosts) {
+        return new DemoResult(
+                KillMode.LEADER,
+                sends(acknowledged),
+                CLEAN,
+                Optional.of(RECOVERED),
+                CHANGED,
+                EQUAL,
+                new CommitLatency(1, 2),
+                Optional.of(hosts));
+    }
+
     private static void assertProblem(DemoResult result, String prefix) {
         assertEquals(1, result.problems().size(), result.problems().toString());
         assertTrue(
@@ -141,7 +168,14 @@ class DemoResultTest {
 
     private static DemoResult withRecovery(KillMode kill, Outage.Recovery recovery) {
         return new DemoResult(
-                kill, sends(100), CLEAN, Optional.of(recovery), CHANGED, EQUAL, new CommitLatency(150, 290));
+                kill,
+                sends(100),
+                CLEAN,
+                Optional.of(recovery),
+                CHANGED,
+                EQUAL,
+                new CommitLatency(150, 290),
+                Optional.empty());
     }
 
     private static DemoResult result(
@@ -157,6 +191,7 @@ class DemoResultTest {
                 kill == KillMode.NONE ? Optional.empty() : Optional.of(RECOVERED),
                 changes,
                 replicas,
-                new CommitLatency(150, 290));
+                new CommitLatency(150, 290),
+                Optional.empty());
     }
 }

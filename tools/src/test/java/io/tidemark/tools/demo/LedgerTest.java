@@ -14,13 +14,13 @@ class LedgerTest {
     private static final int RECORDS = 6;
 
     private final DemoInput input = new DemoInput("run", List.of("x".getBytes(UTF_8)), 0);
-    private SendLedger sent = new SendLedger(RECORDS, 2);
+    private SendLedger sent = new SendLedger(RECORDS, 2, 1);
     private ReadLedger read = new ReadLedger(sent, input);
 
     // Six records: even numbers to partition 0, odd ones to partition 1, all acknowledged at offsets 0, 1, 2.
     @BeforeEach
     void sendAll() {
-        sent = new SendLedger(RECORDS, 2);
+        sent = new SendLedger(RECORDS, 2, 1);
         for (int number = 0; number < RECORDS; number++) {
             sent.onSend(number, number % 2, number);
         }
@@ -48,10 +48,26 @@ class LedgerTest {
         assertFalse(read.verdict().isClean());
     }
 
+    @Test
+    void shouldCheckOrderPerProducer() {
+        sent = new SendLedger(4, 1, 2);
+        for (int number = 0; number < 4; number++) {
+            sent.onSend(number, 0, 0);
+        }
+        read = new ReadLedger(sent, input);
+        read.onRecord(0, 0, input.value(3));
+        read.onRecord(0, 1, input.value(0));
+        read.onRecord(0, 2, input.value(2));
+        assertEquals(0, read.verdict().outOfOrder());
+
+        read.onRecord(0, 3, input.value(1));
+        assertEquals(1, read.verdict().outOfOrder());
+    }
+
     // A record that was never acknowledged may be missing, and may be there.
     @Test
     void shouldNotMissWhatWasNotAcknowledged() {
-        sent = new SendLedger(2, 1);
+        sent = new SendLedger(2, 1, 1);
         sent.onSend(0, 0, 0);
         sent.onSend(1, 0, 0);
         sent.onFailed(0, new IllegalStateException("late"), 1);
@@ -106,7 +122,7 @@ class LedgerTest {
     // The longest gap counts from the send or the acknowledgement before it, and only while one is awaited.
     @Test
     void shouldMeasureTheLongestGapOfEachPartition() {
-        SendLedger ledger = new SendLedger(4, 2);
+        SendLedger ledger = new SendLedger(4, 2, 1);
         ledger.onSend(0, 0, 1_000);
         ledger.onAcknowledged(0, 0, 1_010);
         ledger.onSend(1, 0, 9_000);

@@ -1,0 +1,47 @@
+package io.tidemark.tools.demo;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.Producer;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** The default workload: one producer in the demo's process, connected over TCP. */
+final class RemoteWorkload implements Workload {
+    private final Sender sender;
+    private final int total;
+
+    RemoteWorkload(DemoInput input, SendLedger ledger, Narrator narrator) {
+        this.total = ledger.total();
+        this.sender = new Sender(DemoRun.TOPIC, input, ledger, total, narrator);
+    }
+
+    @Override
+    public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> evidence) {
+        try (Producer producer = client.producer()) {
+            sender.send(producer, 0, total / 2, () -> false);
+            Optional<Kill> kill = planKill.get();
+            sender.send(producer, total / 2, total, () -> kill.isPresent() && attempt(kill.get()));
+            sender.awaitAcknowledged(ACKNOWLEDGE_TIMEOUT, evidence);
+        }
+    }
+
+    private static boolean attempt(Kill kill) {
+        boolean isKilled = kill.attempt().getAsBoolean();
+        if (isKilled) {
+            kill.recovery().start();
+        }
+        return isKilled;
+    }
+
+    @Override
+    public Optional<DemoResult.Embedded> embeddedResult(Client client) {
+        return Optional.empty();
+    }
+
+    @Override
+    public CommitLatency measureLatency(Client client) {
+        try (Producer producer = client.producer()) {
+            return CommitLatency.measure(producer, DemoRun.LATENCY_TOPIC);
+        }
+    }
+}
