@@ -3,6 +3,7 @@ package io.tidemark.log;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.recovery.ReplicaMetadataFile;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.DyingFiles;
@@ -351,6 +352,43 @@ public final class LogStore implements AutoCloseable {
             return folders.topicIdOf(tp);
         } catch (final IOException e) {
             throw failed("topic id cannot be read: log=" + tp, e);
+        }
+    }
+
+    /**
+     * Reads the text that {@link #saveReplicaMetadata} stored. The log need not be open.
+     *
+     * @param tp names the log
+     * @return empty when the file is missing or corrupt
+     * @throws StorageException when the disk fails
+     */
+    public Optional<String> replicaMetadata(TopicPartition tp) {
+        try {
+            return ReplicaMetadataFile.read(fileSystem, folders.folderOf(tp));
+        } catch (final IOException e) {
+            throw failed("replica metadata cannot be read: log=" + tp, e);
+        }
+    }
+
+    /**
+     * Stores a broker's description of a replica beside its log, atomically and durably. Does nothing when there is no
+     * such log. Must not be called while the log is being opened.
+     *
+     * @param tp names the log
+     * @param topicId of its topic
+     * @param text lines that each end with a line feed
+     * @throws StorageException when it may not be durable
+     */
+    public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
+        synchronized (maintenanceLock) {
+            requireOpen();
+            try {
+                if (folders.isPresent(tp, topicId)) {
+                    ReplicaMetadataFile.write(fileSystem, folders.folderOf(tp), text);
+                }
+            } catch (final IOException e) {
+                throw failed("replica metadata cannot be saved: log=" + tp, e);
+            }
         }
     }
 

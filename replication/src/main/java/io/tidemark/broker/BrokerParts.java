@@ -210,6 +210,7 @@ final class BrokerParts {
         if (opened != null && isClean) {
             if (made != null && maintenanceThread != null) {
                 step("note the high watermarks", () -> done(made.maintenance()::checkpoint));
+                step("save the replica metadata", () -> done(made.maintenance()::flushReplicaMetadata));
             }
             step("close the logs", () -> done(opened::close));
         } else if (opened != null) {

@@ -8,6 +8,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.pipeline.LogHandle;
 import io.tidemark.pipeline.PartitionGauge;
@@ -52,6 +53,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
     private final LogConfig logConfig;
     private final NanoClock nanoClock;
     private final ConductorQueue commands;
+    private final ReplicaMetadataWriter replicaMetadata;
     /** Only this agent's thread. */
     private final Map<TopicPartition, PartitionGauge> gauges = new HashMap<>();
 
@@ -77,6 +79,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
         this.name = name;
         this.brokerId = brokerId;
         this.store = store;
+        this.replicaMetadata = new ReplicaMetadataWriter(store);
         this.logConfig = logConfig;
         this.nanoClock = nanoClock;
         this.commands = new ConductorQueue(name, ConductorQueue.CAPACITY);
@@ -116,11 +119,15 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
     @Override
     public int doWork() {
         int count = commands.drain(COMMANDS_PER_CYCLE);
+        if (count < COMMANDS_PER_CYCLE) {
+            count += replicaMetadata.writeNext();
+        }
         count += store.maintain();
         long nowNs = nanoClock.nanoTime();
         eachCycle.accept(nowNs);
         if (nextCheckpointNs - nowNs <= 0) {
             nextCheckpointNs = nowNs + CHECKPOINT_INTERVAL_NS;
+            replicaMetadata.retryFailed();
             checkpoint();
             count++;
         }
@@ -214,6 +221,16 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
             store.life().noteLoss();
             return null;
         });
+    }
+
+    @Override
+    public void save(TopicPartition topicPartition, ReplicaMetadata metadata) {
+        commands.execute(() -> replicaMetadata.add(topicPartition, metadata));
+    }
+
+    /** Writes the replica metadata that is still pending. Called at shutdown, after the agent's thread has ended. */
+    public void flushReplicaMetadata() {
+        replicaMetadata.writeAll();
     }
 
     @Override

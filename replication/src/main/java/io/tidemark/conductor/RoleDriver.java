@@ -8,6 +8,7 @@ import io.tidemark.controller.TopicState;
 import io.tidemark.fetch.LogEpochs;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -69,6 +70,9 @@ final class RoleDriver {
          */
         void configure(TopicPartition topicPartition, TopicConfig config);
 
+        /** Saves a copy of the partition's metadata beside its log, in the background. */
+        void save(TopicPartition topicPartition, ReplicaMetadata metadata);
+
         /**
          * Deletes the log of a replica, open or not; its writer has given it up.
          *
@@ -105,7 +109,7 @@ final class RoleDriver {
     private final ConductorObserver observer;
     private final int brokerId;
     private final Map<PartitionId, Slot> slots = new HashMap<>();
-    private final Map<UUID, TopicConfig> configs = new HashMap<>();
+    private final Map<UUID, TopicState> topics = new HashMap<>();
     /** Who has a folder's name, until its log is deleted. */
     private final Map<TopicPartition, Slot> holders = new HashMap<>();
     /** Who gets it then. */
@@ -200,6 +204,7 @@ final class RoleDriver {
         }
         if (slot.handle != null) {
             say(slot);
+            save(slot);
         } else if (!slot.isOpening) {
             open(slot);
         }
@@ -211,14 +216,27 @@ final class RoleDriver {
      * @param topic the topic
      */
     void configured(TopicState topic) {
-        TopicConfig before = configs.put(topic.topicId(), topic.config());
-        if (topic.config().equals(before == null ? TopicConfig.DEFAULT : before)) {
+        if (topic.equals(topics.put(topic.topicId(), topic))) {
             return;
         }
         for (Slot slot : slots.values()) {
             if (slot.handle != null && slot.record.id().topicId().equals(topic.topicId())) {
                 logs.configure(slot.topicPartition(), topic.config());
+                save(slot);
             }
+        }
+    }
+
+    private TopicState topicOf(Slot slot) {
+        return topics.getOrDefault(slot.record.id().topicId(), slot.record.topic());
+    }
+
+    private void save(Slot slot) {
+        ReplicaMetadata seen = new ReplicaMetadata(topicOf(slot), slot.record.state());
+        ReplicaMetadata next = slot.saved == null ? seen : slot.saved.updatedBy(seen);
+        if (!next.equals(slot.saved)) {
+            slot.saved = next;
+            logs.save(slot.topicPartition(), next);
         }
     }
 
@@ -228,7 +246,7 @@ final class RoleDriver {
      * @param topicId the topic
      */
     void deleted(UUID topicId) {
-        configs.remove(topicId);
+        topics.remove(topicId);
         List<Slot> gone = slots.values().stream()
                 .filter(slot -> slot.record.id().topicId().equals(topicId))
                 .toList();
@@ -442,7 +460,9 @@ final class RoleDriver {
                     opening--;
                     slot.isOpening = false;
                     slot.handle = handle;
-                    logs.configure(name, configs.getOrDefault(slot.record.id().topicId(), TopicConfig.DEFAULT));
+                    logs.configure(name, topicOf(slot).config());
+                    slot.saved = null;
+                    save(slot);
                     if (slot.isDoomed) {
                         release(slot);
                     } else if (slot.isWanted && !self.isNone()) {
@@ -516,6 +536,7 @@ final class RoleDriver {
     private static final class Slot {
         private VersionedRecord record;
         private @Nullable LogHandle handle;
+        private @Nullable ReplicaMetadata saved;
         private boolean isOpening;
         private boolean isHandedOver;
         private boolean isSaying;

@@ -14,8 +14,12 @@ import java.util.Set;
  * nothing was ever stored in it. As the id is durable before anything else in the folder is, nobody misses it.
  */
 public final class UnfinishedFolder {
-    private static final Set<String> OTHERS =
-            Set.of(PartitionMetadata.FILE_NAME, EpochHistory.FILE_NAME, RecoveredMark.FILE_NAME);
+    private static final Set<String> OTHERS = Set.of(
+            PartitionMetadata.FILE_NAME,
+            EpochHistory.FILE_NAME,
+            RecoveredMark.FILE_NAME,
+            ReplicaMetadataFile.FILE_NAME,
+            ReplicaMetadataFile.TEMPORARY_NAME);
 
     private UnfinishedFolder() {}
 

@@ -17,11 +17,12 @@ final class PartitionCheck {
     static final String METADATA = "partition.metadata";
 
     private static final String RECOVERED = "tidemark.recovered";
+    private static final String REPLICA = "tidemark.replica";
     private static final String FAILED = "tidemark.failed";
     private static final String MISSING = "tidemark.missing";
     private static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated)"
-                    + "|leader-epoch-checkpoint|partition\\.metadata|tidemark\\.(recovered|failed|missing)");
+                    + "|leader-epoch-checkpoint|partition\\.metadata|tidemark\\.(recovered|failed|missing|replica)");
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -129,6 +130,8 @@ final class PartitionCheck {
                                 + " (if its .log file was lost, so were records)");
             } else if (name.equals(RECOVERED)) {
                 checkRecovered(entry);
+            } else if (name.equals(REPLICA)) {
+                checkReplicaMetadata(entry);
             } else if (name.equals(FAILED)) {
                 checkFailed(entry);
             } else if (name.equals(MISSING)) {
@@ -154,6 +157,21 @@ final class PartitionCheck {
             }
         } catch (DamagedLogException damaged) {
             find(file, damaged.position(), "mark of a recovery is damaged: " + damaged.what(), advice);
+        }
+    }
+
+    private void checkReplicaMetadata(Path file) throws IOException {
+        try {
+            String text = SmallFiles.read(file);
+            if (text != null) {
+                SmallFiles.unsealed(file, text);
+            }
+        } catch (DamagedLogException corrupt) {
+            find(
+                    file,
+                    corrupt.position(),
+                    "replica metadata is corrupt: " + corrupt.what(),
+                    "the next start rewrites it");
         }
     }
 
