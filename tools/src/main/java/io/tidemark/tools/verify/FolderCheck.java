@@ -27,6 +27,7 @@ public final class FolderCheck {
             ".kafka_cleanshutdown",
             "bootstrap.checkpoint",
             "cleaner-offset-checkpoint",
+            "coordination",
             "lost+found",
             FolderState.META,
             FolderState.STATE,
