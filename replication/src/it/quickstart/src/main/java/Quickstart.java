@@ -1,6 +1,5 @@
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
-import io.tidemark.client.Client;
 import java.nio.file.Files;
 import java.time.Duration;
 
@@ -12,7 +11,7 @@ public class Quickstart {
                 .coordination("local:")
                 .build();
         try (var broker = Broker.start(config);
-                var client = Client.connect(broker.address())) {
+                var client = broker.client()) {
             client.admin().createTopic("orders", 1, 1);
             try (var producer = client.producer();
                     var consumer = client.consumer()) {
