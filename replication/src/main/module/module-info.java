@@ -13,5 +13,6 @@ module tidemark.replication {
 
     exports io.tidemark.broker;
     exports io.tidemark.client;
+    exports io.tidemark.migration;
     exports io.tidemark.wire;
 }

@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -90,6 +91,7 @@ public final class Tidemark implements Runnable {
                         .addSubcommand(new LogRecoverCommand(terminal)))
                 .addSubcommand(new CommandLine(new CoordinationCommand())
                         .addSubcommand(new CoordinationCheckCommand(terminal)))
+                .addSubcommand(MetadataCommand.create(terminal))
                 .addSubcommand(new PerfCommand(terminal))
                 .addSubcommand(new DemoCommand(terminal))
                 .addSubcommand(new DemoHostCommand(terminal))

@@ -16,6 +16,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreMarker;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -375,6 +376,11 @@ public final class BrokerSession {
             return;
         }
         String clusterId = found.clusterId().get().valueText();
+        Optional<StoreMarker> marker = StoreMarker.parse(clusterId);
+        if (marker.isPresent()) {
+            refuse(marker.get().problem());
+            return;
+        }
         try {
             String problem = storeProblem(clusterId, found);
             if (problem != null) {

@@ -1,0 +1,141 @@
+package io.tidemark.migration;
+
+import io.tidemark.metadata.StoreMarker;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Moves, exports and imports the metadata of a cluster. After a failure or crash, repeat the call to finish it.
+ *
+ * <pre>{@code
+ * try (MetadataStore from = MetadataStore.open("zk://zk1:2181/tidemark", zkConfig);
+ *         MetadataStore to = MetadataStore.open("etcd://etcd1:2379/tidemark", etcdConfig)) {
+ *     MetadataMigration.move(from, to, MigrationOptions.defaults());
+ * }
+ * }</pre>
+ */
+public final class MetadataMigration {
+    private MetadataMigration() {}
+
+    /**
+     * Moves a stopped cluster to another store. At no time can brokers use both stores for this cluster. The source
+     * keeps its keys but rejects brokers from then on.
+     *
+     * @param from the store that the brokers used last
+     * @param to an empty store, or one that this cluster was moved out of
+     * @param options dry run and progress
+     * @return the metadata that was moved, or would be in a dry run
+     * @throws MigrationException if brokers are running, a store is not as required, or a request fails
+     */
+    public static MetadataSnapshot move(MetadataStore from, MetadataStore to, MigrationOptions options) {
+        options.report("reading " + from);
+        StoreContents source = from.read();
+        MetadataSnapshot snapshot = source.snapshot();
+        String clusterId = SnapshotValidator.checkClusterId(snapshot.clusterId());
+        source.requireStoppedBrokers();
+        StoreContents target = to.read();
+        boolean sameCluster = target.clusterId().equals(source.clusterId());
+        Optional<String> unfinishedMove = target.marker()
+                .filter(marker -> sameCluster && !marker.moved())
+                .map(StoreMarker::operation)
+                .filter(operation -> !operation.equals(SnapshotWriter.IMPORT));
+
+        if (source.marker().isPresent()) {
+            StoreMarker marker = source.marker().get();
+            if (marker.moved() && sameCluster && target.marker().isEmpty()) {
+                options.report("nothing to do: the cluster was already moved to " + marker.peer());
+                return target.snapshot();
+            }
+            // Any target but the one that was reserved would become a second usable copy.
+            if (!marker.moved() || !unfinishedMove.equals(Optional.of(marker.operation()))) {
+                throw fenced(from, marker);
+            }
+        } else if (sameCluster ? target.marker().isEmpty() : !target.isEmpty()) {
+            throw notEmpty(target, "choose an unused path");
+        }
+        if (options.dryRun()) {
+            return snapshot;
+        }
+
+        // The target comes first: if it is not writable, the source stays usable.
+        String operation = unfinishedMove.orElseGet(() -> UUID.randomUUID().toString());
+        StoreFence fence =
+                StoreFence.install(to, target, new StoreMarker(false, clusterId, operation, from.toString()));
+        options.report("reserved " + to);
+        StoreFence.install(from, source, new StoreMarker(true, clusterId, operation, to.toString()));
+        options.report("brokers can no longer use " + from);
+
+        // A broker may have started and stopped between the first read and the fence.
+        StoreContents latest = from.read();
+        latest.requireStoppedBrokers();
+        MetadataSnapshot moved = latest.snapshot();
+        new SnapshotWriter(to, fence, moved, options).write();
+        return moved;
+    }
+
+    /**
+     * Reads the metadata without changing the store. Brokers may be running, but then the result is not one point
+     * in time.
+     *
+     * @param from the store
+     * @return its metadata
+     * @throws MigrationException if the store holds no cluster, was moved, is incomplete, or a request fails
+     */
+    public static MetadataSnapshot exportSnapshot(MetadataStore from) {
+        return exportSnapshot(from, false);
+    }
+
+    /**
+     * Reads the metadata, optionally also from the source of a move whose target was lost.
+     *
+     * @param from the store
+     * @param allowMoved whether to accept a store that the cluster was moved out of
+     * @return its metadata
+     * @throws MigrationException as {@link #exportSnapshot(MetadataStore)}
+     */
+    public static MetadataSnapshot exportSnapshot(MetadataStore from, boolean allowMoved) {
+        StoreContents source = from.read();
+        source.marker().filter(marker -> !(allowMoved && marker.moved())).ifPresent(marker -> {
+            throw fenced(from, marker);
+        });
+        MetadataSnapshot snapshot = source.snapshot();
+        SnapshotValidator.checkClusterId(snapshot.clusterId());
+        return snapshot;
+    }
+
+    /**
+     * Writes a snapshot to an empty store. Unlike a move, this does not disable the store that the snapshot came
+     * from. If brokers ran during or after the export, rebuild the metadata before starting them.
+     *
+     * @param snapshot the metadata
+     * @param to an empty store, or the target of an interrupted import of this cluster
+     * @param options dry run and progress
+     * @throws MigrationException if the store holds other metadata, or a request fails
+     */
+    public static void importSnapshot(MetadataSnapshot snapshot, MetadataStore to, MigrationOptions options) {
+        StoreContents target = to.read();
+        if (target.marker().isPresent()) {
+            StoreMarker marker = target.marker().get();
+            if (!marker.operation().equals(SnapshotWriter.IMPORT)
+                    || !marker.clusterId().equals(snapshot.clusterId())) {
+                throw fenced(to, marker);
+            }
+        } else if (target.clusterId().isPresent() && target.snapshot().equals(snapshot)) {
+            options.report("nothing to do: the store already holds this metadata");
+            return;
+        } else if (!target.isEmpty()) {
+            throw notEmpty(target, "choose an unused path, or repair this store with 'tidemark metadata rebuild'");
+        }
+        SnapshotWriter.replace(to, target, snapshot, "an export", options);
+    }
+
+    private static MigrationException fenced(MetadataStore store, StoreMarker marker) {
+        return new MigrationException("cannot use store=" + store + ": " + marker.problem());
+    }
+
+    private static MigrationException notEmpty(StoreContents target, String remedy) {
+        return new MigrationException("the target is not empty: store=" + target.store() + ", clusterId="
+                + target.clusterId().orElse("none") + ", keys="
+                + target.entries().size() + "; nothing was changed; " + remedy);
+    }
+}

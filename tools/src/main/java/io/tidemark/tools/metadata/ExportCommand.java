@@ -1,0 +1,58 @@
+package io.tidemark.tools.metadata;
+
+import io.tidemark.migration.MetadataMigration;
+import io.tidemark.migration.MetadataSnapshot;
+import io.tidemark.migration.MetadataStore;
+import io.tidemark.tools.system.AtomicFile;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Terminal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code tidemark metadata export}. */
+@Command(
+        name = "export",
+        description = {"Writes the metadata of a cluster as JSON. Brokers may be running."},
+        footerHeading = "%nExample:%n",
+        footer = "  tidemark metadata export --from zk://zk1:2181/tidemark --file metadata.json")
+final class ExportCommand implements Runnable {
+    private final Terminal terminal;
+    private final StoreOptions from = new StoreOptions("--", "--from", "--coordination");
+
+    @Option(names = "--file", paramLabel = "FILE", description = "Replaced atomically (default: standard output).")
+    private String file = "-";
+
+    @Option(names = "--allow-moved", description = "Accept a store that the cluster was moved out of.")
+    private boolean allowMoved;
+
+    ExportCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Spec
+    void addStoreOptions(CommandSpec spec) {
+        from.addTo(spec);
+    }
+
+    @Override
+    public void run() {
+        MetadataSnapshot snapshot;
+        try (MetadataStore source = from.open()) {
+            snapshot = MetadataMigration.exportSnapshot(source, allowMoved);
+        }
+        byte[] json = snapshot.toJson().getBytes(StandardCharsets.UTF_8);
+        if (file.equals("-")) {
+            terminal.out().writeBytes(json);
+            if (terminal.out().checkError()) {
+                throw new CommandFailure("cannot write to standard output; the export is incomplete");
+            }
+        } else {
+            AtomicFile.write(Path.of(file), json);
+        }
+        terminal.err().println("exported " + snapshot);
+    }
+}

@@ -1,0 +1,72 @@
+package io.tidemark.tools.metadata;
+
+import io.tidemark.migration.MetadataMigration;
+import io.tidemark.migration.MetadataSnapshot;
+import io.tidemark.migration.MetadataStore;
+import io.tidemark.migration.MigrationException;
+import io.tidemark.migration.MigrationOptions;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.LocalFiles;
+import io.tidemark.tools.system.Terminal;
+import java.io.IOException;
+import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code tidemark metadata import}. */
+@Command(
+        name = "import",
+        description = {
+            "Writes an export to an empty coordination store.",
+            "If the command is interrupted, run it again."
+        },
+        footerHeading = "%nExample:%n",
+        footer = "  tidemark metadata import --to etcd://etcd1:2379/tidemark --file metadata.json")
+final class ImportCommand implements Runnable {
+    private final Terminal terminal;
+    private final StoreOptions to = new StoreOptions("--", "--to", "--coordination");
+
+    @Option(names = "--file", required = true, paramLabel = "FILE", description = "The export; - for standard input.")
+    private String file = "";
+
+    @Mixin
+    private WriteOptions write = new WriteOptions();
+
+    ImportCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Spec
+    void addStoreOptions(CommandSpec spec) {
+        to.addTo(spec);
+    }
+
+    @Override
+    public void run() {
+        MetadataSnapshot snapshot = readExport();
+        MigrationOptions options = write.toMigrationOptions(terminal);
+        try (MetadataStore target = to.open()) {
+            MetadataMigration.importSnapshot(snapshot, target, options);
+            terminal.out()
+                    .println(
+                            options.dryRun()
+                                    ? "dry run: would import " + snapshot + " to " + target
+                                    : "imported " + snapshot + "; if brokers ran during or after the export,"
+                                            + " run 'tidemark metadata rebuild' before you start them");
+        }
+    }
+
+    private MetadataSnapshot readExport() {
+        try {
+            return MetadataSnapshot.fromJson(
+                    file.equals("-")
+                            ? terminal.in().readAllBytes()
+                            : LocalFiles.read(Path.of(file), "export", "check --file"));
+        } catch (IOException | MigrationException e) {
+            throw new CommandFailure("nothing was imported from file=" + file + ": " + e.getMessage(), e);
+        }
+    }
+}
