@@ -25,15 +25,21 @@ final class LocalMetadata {
             return config.coordination();
         }
         Path directory = realPath(config.dataDirectory()).resolve(DIRECTORY);
+        String uri = "local:" + directory.toUri().getRawPath();
         Optional<String> clusterId = store.life().identity().clusterId();
         if (clusterId.isPresent() && !new SystemFileSystem().exists(directory.resolve(JOURNAL))) {
             throw new BrokerStartException("data directory belongs to a cluster whose metadata it does not hold:"
                     + " dataDirectory=" + config.dataDirectory() + ", clusterId=" + clusterId.get() + ", missing="
                     + DIRECTORY + "/" + JOURNAL + "; its logs are unchanged. Set coordination to the URI it was used"
-                    + " with, or restore the missing file. If the metadata was in memory (local: in earlier versions),"
-                    + " read the records with 'tidemark log dump' and start with another data directory");
+                    + " with. If the metadata is lost, or was in memory (local: in earlier versions), run:"
+                    + " tidemark metadata rebuild --to " + shellWord(uri) + " "
+                    + shellWord(realPath(config.dataDirectory()).toString()));
         }
-        return "local:" + directory.toUri().getRawPath();
+        return uri;
+    }
+
+    private static String shellWord(String text) {
+        return text.matches("[\\w/:.%-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
     /** The store normalizes its path, which would change the meaning of ".." after a symbolic link. */

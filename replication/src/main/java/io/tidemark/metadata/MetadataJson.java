@@ -327,7 +327,7 @@ public final class MetadataJson {
         json.writeEndObject();
     }
 
-    private static byte[] object(Fields fields) {
+    static byte[] object(Fields fields) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
         try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
             json.writeStartObject();
@@ -341,7 +341,7 @@ public final class MetadataJson {
     }
 
     /** Writes the fields of an object. */
-    private interface Fields {
+    interface Fields {
         void write(JsonGenerator json) throws IOException;
     }
 }

@@ -50,6 +50,11 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
         String clusterId = clusterId()
                 .orElseThrow(() -> new MigrationException("the store holds no cluster: store=" + store + ", missing="
                         + MetadataKeys.CLUSTER_ID + "; check the URI and its path"));
+        return new MetadataSnapshot(clusterId, values());
+    }
+
+    /** The entries of {@link #snapshot}, also of a store without a cluster id. */
+    Map<Key, byte[]> values() {
         Map<Key, byte[]> values = new TreeMap<>();
         for (Entry entry : entries.values()) {
             if (entry.ownerSessionId().isEmpty() && !StoreFence.KEYS.contains(entry.key())) {
@@ -57,7 +62,7 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
             }
         }
         StoreFence.controllerEpoch(this).ifPresent(epoch -> values.put(MetadataKeys.CONTROLLER_EPOCH, epoch));
-        return new MetadataSnapshot(clusterId, values);
+        return values;
     }
 
     void requireStoppedBrokers() {

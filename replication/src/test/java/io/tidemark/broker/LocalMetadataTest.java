@@ -6,10 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.migration.DirectoryInventory;
+import io.tidemark.migration.MetadataRebuild;
+import io.tidemark.migration.MetadataStore;
+import io.tidemark.migration.MigrationOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,7 +70,7 @@ class LocalMetadataTest {
     }
 
     @Test
-    void shouldRejectADirectoryWhoseMetadataWasInMemoryAndKeepItsLogs() throws IOException {
+    void shouldRejectADirectoryWhoseMetadataWasInMemoryUntilItIsRebuilt() throws IOException {
         try (Broker broker = Broker.start(
                 SingleBroker.config(root).coordination("local:memory").build())) {
             SingleBroker.createAndSend(broker.address());
@@ -81,5 +87,14 @@ class LocalMetadataTest {
         assertArrayEquals(before, Files.readAllBytes(segment));
         assertTrue(Files.exists(root.resolve("tidemark.clean-stop")));
         assertFalse(Files.exists(root.resolve(LocalMetadata.DIRECTORY)));
+
+        String uri = "local:" + root.toRealPath().resolve("coordination");
+        assertTrue(text.contains("tidemark metadata rebuild --to " + uri + " " + root.toRealPath()), text);
+        try (MetadataStore store = MetadataStore.open(uri, CoordinationConfig.defaults())) {
+            MetadataRebuild.from(List.of(DirectoryInventory.scan(root))).writeTo(store, MigrationOptions.defaults());
+        }
+        try (Broker broker = Broker.start(SingleBroker.config(root).build())) {
+            assertEquals(1, SingleBroker.send(broker.address()));
+        }
     }
 }

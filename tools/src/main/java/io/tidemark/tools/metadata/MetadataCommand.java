@@ -21,7 +21,9 @@ public final class MetadataCommand implements Runnable {
         return new CommandLine(new MetadataCommand())
                 .addSubcommand(new MoveCommand(terminal))
                 .addSubcommand(new ExportCommand(terminal))
-                .addSubcommand(new ImportCommand(terminal));
+                .addSubcommand(new ImportCommand(terminal))
+                .addSubcommand(new InventoryCommand(terminal))
+                .addSubcommand(new RebuildCommand(terminal));
     }
 
     @Override

@@ -1,0 +1,87 @@
+package io.tidemark.migration;
+
+import io.tidemark.metadata.Inventory;
+import io.tidemark.metadata.Inventory.Condition;
+import io.tidemark.partition.Replica;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Checks that inventories belong together, and determines which brokers are missing or have lost data. Pure. */
+final class BrokerSurvey {
+    private final Map<Integer, Inventory> present = new TreeMap<>();
+    private final Set<Integer> lost = new TreeSet<>();
+    private final Map<Integer, Long> storedIncarnations;
+
+    BrokerSurvey(List<Inventory> inventories, Map<Integer, Long> storedIncarnations, Set<Integer> declaredLost) {
+        this.storedIncarnations = storedIncarnations;
+        for (Inventory inventory : inventories) {
+            int broker = inventory.brokerId();
+            if (present.put(broker, inventory) != null) {
+                throw new MigrationException("two data directories belong to one broker: brokerId=" + broker
+                        + "; give only the one that it used last");
+            }
+            if (incarnation(broker) > inventory.incarnation() && !declaredLost.contains(broker)) {
+                throw new MigrationException("the broker has run since this inventory or copy was made: brokerId="
+                        + broker
+                        + ", incarnation=" + inventory.incarnation() + ", storeIncarnation=" + incarnation(broker)
+                        + "; take a new inventory or, if the directory came from a backup, add --lost-broker "
+                        + broker);
+            }
+        }
+        lost.addAll(storedIncarnations.keySet());
+        lost.removeAll(present.keySet());
+        lost.addAll(declaredLost);
+    }
+
+    static String clusterIdOf(List<Inventory> inventories) {
+        Map<String, List<Integer>> brokers = inventories.stream()
+                .collect(Collectors.groupingBy(
+                        Inventory::clusterId, Collectors.mapping(Inventory::brokerId, Collectors.toList())));
+        if (brokers.size() != 1) {
+            throw new MigrationException(
+                    "the data directories must belong to exactly one cluster: brokersByClusterId=" + brokers);
+        }
+        return inventories.get(0).clusterId();
+    }
+
+    List<Integer> present() {
+        return List.copyOf(present.keySet());
+    }
+
+    /** Returns the brokers that the store or the operator names and whose current directory was not given. */
+    Set<Integer> lost() {
+        return lost;
+    }
+
+    boolean isLost(int broker) {
+        return lost.contains(broker) || !present.containsKey(broker);
+    }
+
+    Condition condition(int broker) {
+        return isLost(broker) ? Condition.FLUSHED_LOST : inventory(broker).condition();
+    }
+
+    /** No margin is added: a broker that finds a higher number takes its directory for an old copy. */
+    long incarnation(int broker) {
+        return Math.max(inventory(broker).incarnation(), storedIncarnations.getOrDefault(broker, 0L));
+    }
+
+    /**
+     * Returns an ISR entry under which the broker can be elected. One that is not intact is electable only in its next
+     * incarnation, which starts with the log that the inventory describes.
+     */
+    Replica isrEntry(int broker) {
+        boolean isIntact = inventory(broker).condition() == Condition.INTACT
+                && incarnation(broker) == inventory(broker).incarnation();
+        return new Replica(broker, incarnation(broker) + (isIntact ? 0 : 1));
+    }
+
+    private Inventory inventory(int broker) {
+        return Objects.requireNonNull(present.get(broker));
+    }
+}

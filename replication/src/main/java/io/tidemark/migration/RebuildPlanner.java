@@ -1,0 +1,170 @@
+package io.tidemark.migration;
+
+import io.tidemark.controller.Tombstone;
+import io.tidemark.controller.TopicState;
+import io.tidemark.coordination.Key;
+import io.tidemark.metadata.Inventory;
+import io.tidemark.metadata.Inventory.Condition;
+import io.tidemark.metadata.Inventory.LogSummary;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.PartitionId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the new content of the store from the inventories and its old content. Pure. */
+final class RebuildPlanner {
+    /** Added to epochs and revisions, because those in which nothing was written leave no trace on disk. */
+    static final int EPOCH_MARGIN = 100_000;
+
+    private static final long PRODUCER_ID_MARGIN = 1L << 32;
+
+    /** The complete new content of the store, and its description. */
+    record Plan(Map<Key, byte[]> values, RebuildReport report) {}
+
+    private final List<Inventory> inventories;
+    private final StaleMetadata stale;
+    private final BrokerSurvey brokers;
+    private final Map<Key, byte[]> values;
+    private final List<RebuildReport.Partition> partitions = new ArrayList<>();
+    private final List<String> warnings;
+    private final List<String> risks = new ArrayList<>();
+
+    private RebuildPlanner(List<Inventory> inventories, StaleMetadata stale, Set<Integer> lostBrokers) {
+        this.inventories = inventories;
+        this.stale = stale;
+        this.brokers = new BrokerSurvey(inventories, stale.incarnations(), lostBrokers);
+        this.values = new HashMap<>(stale.retained());
+        this.warnings = new ArrayList<>(stale.warnings());
+    }
+
+    static Plan plan(
+            List<Inventory> inventories,
+            Map<Key, byte[]> stored,
+            Set<Integer> lostBrokers,
+            Set<UUID> deletedTopics,
+            long nowMs) {
+        String clusterId = BrokerSurvey.clusterIdOf(inventories);
+        return new RebuildPlanner(inventories, new StaleMetadata(stored), lostBrokers)
+                .plan(clusterId, deletedTopics, nowMs);
+    }
+
+    private Plan plan(String clusterId, Set<UUID> deletedTopics, long nowMs) {
+        long controllerEpoch = EPOCH_MARGIN
+                + inventories.stream()
+                        .mapToLong(Inventory::controllerEpoch)
+                        .reduce(stale.counter(MetadataKeys.CONTROLLER_EPOCH), Math::max);
+        // Derived from the epoch, so that it also exceeds the ids issued after an earlier rebuild.
+        long producerIds = Math.max(
+                controllerEpoch * PRODUCER_ID_MARGIN, stale.counter(MetadataKeys.PRODUCER_IDS) + PRODUCER_ID_MARGIN);
+
+        values.put(MetadataKeys.CONTROLLER_EPOCH, MetadataJson.encodeNumber(controllerEpoch));
+        values.put(MetadataKeys.PRODUCER_IDS, MetadataJson.encodeNumber(producerIds));
+        brokers.lost()
+                .forEach(broker -> risks.add("broker " + broker
+                        + " has no current data directory; topics that only it held may be missing"));
+        inventories.forEach(this::addBroker);
+        if (stale.incarnations().isEmpty()) {
+            warnings.add("the store lists no brokers, so check that these are all: brokers=" + brokers.present()
+                    + "; if one was left out, rebuild again with it before starting any broker");
+        }
+        Map<UUID, TopicSurvey> topics = surveyTopics();
+        deletedTopics.forEach(id -> addTombstone(id, topics.remove(id), nowMs));
+        selectTopics(topics.values()).forEach(topic -> addTopic(topic, controllerEpoch));
+        return new Plan(
+                values,
+                new RebuildReport(clusterId, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks)));
+    }
+
+    private void addBroker(Inventory inventory) {
+        int broker = inventory.brokerId();
+        values.put(MetadataKeys.brokerIncarnation(broker), MetadataJson.encodeNumber(brokers.incarnation(broker)));
+        if (inventory.condition() == Condition.FLUSHED_LOST) {
+            risks.add("broker " + broker + " has a log that failed, shrank or disappeared");
+        } else if (inventory.condition() == Condition.UNFLUSHED_LOST) {
+            warnings.add(
+                    "broker " + broker + " did not shut down cleanly and may have lost writes that were not fsynced");
+        }
+        if (!inventory.unidentified().isEmpty()) {
+            risks.add("broker " + broker + " has logs without a readable partition.metadata: logs="
+                    + inventory.unidentified());
+        }
+        if (!inventory.strays().isEmpty()) {
+            warnings.add("broker " + broker + " has stray logs, which are not used: directories=" + inventory.strays()
+                    + "; to use one, rename it to TOPIC-PARTITION and rebuild again before starting any broker");
+        }
+    }
+
+    private Map<UUID, TopicSurvey> surveyTopics() {
+        Map<UUID, TopicSurvey> topics = new TreeMap<>();
+        stale.topics().forEach((id, topic) -> topics.put(id, new TopicSurvey(topic.name(), id, Optional.of(topic))));
+        for (Inventory inventory : inventories) {
+            for (LogSummary log : inventory.logs()) {
+                topics.computeIfAbsent(log.id().topicId(), id -> new TopicSurvey(log.topic(), id, Optional.empty()))
+                        .add(inventory.brokerId(), log);
+            }
+        }
+        return topics;
+    }
+
+    private void addTombstone(UUID id, @Nullable TopicSurvey topic, long nowMs) {
+        if (topic != null) {
+            values.put(MetadataKeys.tombstone(id), MetadataJson.encode(new Tombstone(id, topic.name(), nowMs)));
+            risks.add("brokers will delete the logs of a topic declared as deleted: " + topic);
+        } else if (!values.containsKey(MetadataKeys.tombstone(id))) {
+            throw new MigrationException(
+                    "no data directory has the topic declared as deleted: topicId=" + id + "; check the id");
+        }
+    }
+
+    /** Returns the topics that still exist, one for each name. */
+    private Collection<TopicSurvey> selectTopics(Collection<TopicSurvey> topics) {
+        Map<Boolean, List<TopicSurvey>> byHasLogs = topics.stream()
+                .filter(topic -> !stale.isDeleted(topic.name(), topic.id()))
+                .collect(Collectors.partitioningBy(TopicSurvey::hasLogs));
+        Map<String, TopicSurvey> selected = new TreeMap<>();
+        for (TopicSurvey topic : byHasLogs.getOrDefault(true, List.of())) {
+            TopicSurvey other = selected.put(topic.name(), topic);
+            if (other != null) {
+                throw new MigrationException("two topics have one name, because a broker missed a deletion: (" + other
+                        + ") and (" + topic + "); give the id of the older one with --deleted-topic");
+            }
+        }
+        boolean mayLackLogs = !brokers.lost().isEmpty()
+                || inventories.stream()
+                        .anyMatch(inventory -> inventory.condition() == Condition.FLUSHED_LOST
+                                || !inventory.unidentified().isEmpty());
+        for (TopicSurvey topic : byHasLogs.getOrDefault(false, List.of())) {
+            if (!mayLackLogs || selected.putIfAbsent(topic.name(), topic) != null) {
+                warnings.add("a topic in the store has no logs and is taken as deleted: " + topic);
+            }
+        }
+        return selected.values();
+    }
+
+    private void addTopic(TopicSurvey survey, long controllerEpoch) {
+        TopicState topic = survey.rebuild(warnings);
+        values.put(MetadataKeys.topic(topic.name()), MetadataJson.encode(topic));
+        for (int number = 0; number < topic.partitions(); number++) {
+            PartitionId id = new PartitionId(topic.topicId(), number);
+            PartitionRebuild partition =
+                    new PartitionRebuild(topic, number, survey.logsOf(number), stale.state(id), brokers);
+            values.put(
+                    MetadataKeys.partitionState(topic.name(), id),
+                    MetadataJson.encode(partition.state(controllerEpoch)));
+            partitions.add(partition.summary());
+            for (String risk : partition.risks()) {
+                risks.add(topic.name() + "-" + number + ": " + risk);
+            }
+        }
+    }
+}

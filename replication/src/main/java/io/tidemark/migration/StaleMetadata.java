@@ -1,0 +1,90 @@
+package io.tidemark.migration;
+
+import io.tidemark.controller.TopicState;
+import io.tidemark.coordination.Key;
+import io.tidemark.metadata.MetadataFormatException;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** The decoded content of the store that is being rebuilt. It may be empty, out of date or partly unreadable. */
+final class StaleMetadata {
+    private final Map<UUID, TopicState> topics = new TreeMap<>();
+    private final Map<PartitionId, PartitionState> states = new HashMap<>();
+    private final Map<Integer, Long> incarnations = new TreeMap<>();
+    private final Map<Key, Long> counters = new HashMap<>();
+    private final Map<Key, byte[]> retained = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
+
+    StaleMetadata(Map<Key, byte[]> values) {
+        values.forEach((key, value) -> {
+            try {
+                read(key, value);
+            } catch (MetadataFormatException | NumberFormatException unreadable) {
+                warnings.add("an unreadable value in the store is discarded: key=" + key);
+            }
+        });
+    }
+
+    private void read(Key key, byte[] value) {
+        Optional<MetadataKeys.PartitionKey> partition = MetadataKeys.partitionOf(key);
+        if (partition.isPresent()) {
+            states.put(partition.get().id(), MetadataJson.decodePartition(key.path(), value));
+        } else if (MetadataKeys.topicOf(key).isPresent() && !MetadataJson.isNoTopic(value)) {
+            TopicState topic = MetadataJson.decodeTopic(key.path(), value);
+            topics.put(topic.topicId(), topic);
+        } else if (MetadataKeys.BROKER_INCARNATIONS.isAncestorOf(key)) {
+            incarnations.put(Integer.valueOf(key.name()), MetadataJson.decodeNumber(key.path(), value));
+            retained.put(key, value);
+        } else if (key.equals(MetadataKeys.CONTROLLER_EPOCH) || key.equals(MetadataKeys.PRODUCER_IDS)) {
+            counters.put(key, MetadataJson.decodeNumber(key.path(), value));
+        } else if (MetadataKeys.ADMIN.isAncestorOf(key)) {
+            // A restored request to delete a topic could delete a newer topic of the same name.
+            warnings.add("a pending admin request is discarded: key=" + key + "; submit it again if it still applies");
+        } else if (MetadataKeys.topicOf(key).isPresent()
+                || MetadataKeys.tombstoneOf(key).isPresent()
+                || !MetadataKeys.BROKER_IDS.parent().isAncestorOf(key)) {
+            // Other broker keys, such as the counters that detect a rollback, must not outlive the rebuild.
+            retained.put(key, value);
+        }
+    }
+
+    Map<UUID, TopicState> topics() {
+        return topics;
+    }
+
+    Optional<PartitionState> state(PartitionId id) {
+        return Optional.ofNullable(states.get(id));
+    }
+
+    Map<Integer, Long> incarnations() {
+        return incarnations;
+    }
+
+    long counter(Key key) {
+        return counters.getOrDefault(key, 0L);
+    }
+
+    boolean isDeleted(String topic, UUID topicId) {
+        return retained.containsKey(MetadataKeys.tombstone(topicId))
+                || Arrays.equals(retained.get(MetadataKeys.topic(topic)), MetadataJson.encodeNoTopic(topicId));
+    }
+
+    /** Returns the values that stay unless the rebuild has newer ones: mainly tombstones and incarnations. */
+    Map<Key, byte[]> retained() {
+        return retained;
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+}
