@@ -39,6 +39,11 @@ final class DryRunFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean isSymbolicLink(Path path) {
+        return real.isSymbolicLink(path);
+    }
+
+    @Override
     public boolean isDirectory(Path path) {
         return real.isDirectory(path);
     }

@@ -283,12 +283,16 @@ final class LogFolders {
     }
 
     /**
-     * Deletes a folder with all that is in it; what is gone already is no error.
+     * Deletes a directory and its contents, if it exists. Symbolic links are removed, never followed.
      *
      * @param folder to delete
      * @throws IOException when something cannot be deleted
      */
     void deleteTree(Path folder) throws IOException {
+        if (fileSystem.isSymbolicLink(folder)) {
+            fileSystem.delete(folder);
+            return;
+        }
         if (!fileSystem.isDirectory(folder)) {
             return;
         }

@@ -77,7 +77,8 @@ final class StoreLedger {
         this.identity = files.openIdentity();
         this.state = files.readState();
         this.isMachineSame = state.isSameMachine(bootId, mountId);
-        this.clock = new StoreClock(epochClock, nanoClock, state.clock(), isMachineSame);
+        this.clock = new StoreClock(
+                epochClock, nanoClock, state.clock(), !bootId.isEmpty() && bootId.equals(state.bootId()));
         final CleanStop stop = files.readCleanStop(state);
         this.unrecoveredAtStop = stop == null ? null : stop.unrecovered();
         if (stop != null) {

@@ -161,7 +161,8 @@ class FormatDocumentTest {
         final Map<String, String> state = FormatReader.values(FormatReader.sealed(data.resolve("tidemark.properties")));
         assertEquals(
                 Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip(), state.get("bootId"));
-        assertEquals(FormatReader.mountId(data), state.get("mountId"));
+        final String mount = String.valueOf(state.get("mountId"));
+        assertTrue(mount.matches("(dev=\\d+:\\d+,(sysfs=\\d+|tmpfs|root=\\d+,init=\\d+))?"), mount);
     }
 
     // The history of epochs, all checkpoints, ids, the state of the folder and the marker of the clean stop.

@@ -292,19 +292,4 @@ final class FormatReader {
         }
         return lines;
     }
-
-    /** The text that stands for the mount of a folder. */
-    static String mountId(Path folder) throws IOException {
-        String id = "";
-        int nearest = -1;
-        for (final String line : Files.readAllLines(Path.of("/proc/self/mountinfo"))) {
-            final String[] fields = line.split(" ", -1);
-            final Path point = Path.of(fields[4]);
-            if (folder.toRealPath().startsWith(point) && point.getNameCount() >= nearest) {
-                nearest = point.getNameCount();
-                id = fields[0];
-            }
-        }
-        return "dev=" + Files.getAttribute(folder, "unix:dev") + ",mount=" + id;
-    }
 }

@@ -77,6 +77,11 @@ final class SimDisk implements FileSystem {
     }
 
     @Override
+    public boolean isSymbolicLink(Path path) {
+        return false;
+    }
+
+    @Override
     public boolean isDirectory(Path path) {
         return disk.isDirectory(own(path));
     }

@@ -2,6 +2,7 @@ package io.tidemark.log.io;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -48,6 +49,16 @@ public interface FileSystem {
      * @return true when it is and is a folder
      */
     boolean isDirectory(Path path);
+
+    /**
+     * Whether a path is a symbolic link. The default asks the operating system.
+     *
+     * @param path to check
+     * @return true for a link, whether or not its target exists
+     */
+    default boolean isSymbolicLink(Path path) {
+        return Files.isSymbolicLink(path);
+    }
 
     /**
      * The size of a file.
@@ -122,7 +133,7 @@ public interface FileSystem {
      * Names the mount that a folder lies on.
      *
      * @param directory that exists
-     * @return a text that changes with device and mount, empty when it is not known
+     * @return a text that never repeats after an unmount within one boot; empty if that cannot be guaranteed
      */
     String mountId(Path directory);
 

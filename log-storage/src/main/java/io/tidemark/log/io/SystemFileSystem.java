@@ -27,7 +27,6 @@ public final class SystemFileSystem implements FileSystem {
             Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-    private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
 
     /** The file system of the machine. */
     public SystemFileSystem() {}
@@ -132,35 +131,7 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public String mountId(Path directory) {
-        try {
-            final Object device = Files.getAttribute(directory, "unix:dev");
-            final String mount = mountOf(directory.toRealPath());
-            return mount == null ? "" : "dev=" + device + ",mount=" + mount;
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException e) {
-            // Not a Unix, or not readable: an unknown mount counts as a new one at each start, which is safe.
-            return "";
-        }
-    }
-
-    /** The id of the mount with the longest mount point above the folder. */
-    private static @Nullable String mountOf(Path directory) {
-        final String text = textOf(MOUNTS);
-        if (text == null) {
-            return null;
-        }
-        String best = null;
-        int bestLength = -1;
-        for (final String line : text.split("\n", -1)) {
-            final String[] fields = line.split(" ", -1);
-            if (fields.length > 4) {
-                final Path point = Path.of(fields[4].replace("\\040", " "));
-                if (point.getNameCount() >= bestLength && directory.startsWith(point)) {
-                    best = fields[0];
-                    bestLength = point.getNameCount();
-                }
-            }
-        }
-        return best;
+        return new MountIdentity(Path.of("/")).of(directory);
     }
 
     private static @Nullable String textOf(Path path) {
