@@ -173,6 +173,17 @@ final class EtcdCall<T> {
         fail(EtcdErrors.refused(status, what.toString(), servers));
     }
 
+    /** Ends the call after an exceeded limit, which leaves the outcome of a write unknown. */
+    void failOverLimit(Status status) {
+        if (write) {
+            fail(new OutcomeUnknownException("a write exceeded a limit of etcd and may have been applied: verdict="
+                    + EtcdErrors.verdict(status) + ", " + where()
+                    + "; if the database is full, compact and defragment it, then run 'etcdctl alarm disarm'"));
+        } else {
+            failRefused(status);
+        }
+    }
+
     private String where() {
         return "call=" + what + ", servers=" + servers + ", timeout=" + timeout;
     }

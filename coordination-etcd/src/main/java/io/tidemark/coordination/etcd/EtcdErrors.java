@@ -25,6 +25,7 @@ final class EtcdErrors {
     private static final List<String> COMPACTED = List.of("required revision has been compacted");
     private static final List<String> TOO_LARGE = List.of("request is too large", "too many operations");
     private static final List<String> OVERLOADED = List.of("too many requests");
+    private static final List<String> OVERSIZED_REQUEST = List.of("grpc: received message larger than max");
     private static final int CAUSES_MAX = 16;
 
     private EtcdErrors() {}
@@ -150,5 +151,10 @@ final class EtcdErrors {
         return status.getCode()
                 + (status.getDescription() == null ? "" : " (" + status.getDescription() + ")")
                 + (cause == null ? "" : " caused by " + cause);
+    }
+
+    /** Whether the exceeded limit is one that etcd checks before it proposes the request. */
+    static boolean isRejectedOnArrival(Status status) {
+        return says(status, OVERLOADED) || says(status, OVERSIZED_REQUEST);
     }
 }

@@ -20,6 +20,8 @@ record EtcdReply<R>(Status status, @Nullable R value, boolean maybeSent) {
         NOT_APPLIED,
         /** The member refused it and applied nothing; another try would be refused as well. */
         REFUSED,
+        /** A limit was exceeded, possibly after the request was applied. Reconnecting does not help. */
+        LIMIT_EXCEEDED,
         /** It may have been applied, may be applied later, or never. */
         UNKNOWN
     }
@@ -38,10 +40,12 @@ record EtcdReply<R>(Status status, @Nullable R value, boolean maybeSent) {
                     ALREADY_EXISTS,
                     PERMISSION_DENIED,
                     UNAUTHENTICATED,
-                    RESOURCE_EXHAUSTED,
                     FAILED_PRECONDITION,
                     OUT_OF_RANGE,
                     UNIMPLEMENTED -> Outcome.REFUSED;
+            // etcd's quota applier returns NOSPACE after applying, and gRPC uses this code for oversized replies.
+            case RESOURCE_EXHAUSTED ->
+                EtcdErrors.isRejectedOnArrival(status) ? Outcome.REFUSED : Outcome.LIMIT_EXCEEDED;
             case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL, UNAVAILABLE, DATA_LOSS ->
                 Outcome.UNKNOWN;
         };

@@ -103,6 +103,7 @@ final class EtcdRequests {
                         call.failRefused(reply.status());
                     }
                 }
+                case LIMIT_EXCEEDED -> call.failOverLimit(reply.status());
                 case UNKNOWN -> {
                     if (call.isWrite()) {
                         call.failUnanswered(reply.status());

@@ -216,7 +216,8 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
                     finish(null);
                 } else if (EtcdErrors.isLeaseGone(reply.status())) {
                     finish(null);
-                } else if (reply.outcome() == EtcdReply.Outcome.UNKNOWN) {
+                } else if (reply.outcome() == EtcdReply.Outcome.UNKNOWN
+                        || reply.outcome() == EtcdReply.Outcome.LIMIT_EXCEEDED) {
                     finish(new OutcomeUnknownException(text(EtcdErrors.verdict(reply.status()))));
                 } else {
                     fail(EtcdErrors.verdict(reply.status()));

@@ -76,7 +76,7 @@ final class EtcdServer extends ServiceMember {
         return start(folder, Optional.of(identity), List.of(options));
     }
 
-    private static EtcdServer start(Path folder, Optional<TestIdentity> identity, List<String> options) {
+    static EtcdServer start(Path folder, Optional<TestIdentity> identity, List<String> options) {
         EtcdServer server = new EtcdServer(folder, "test", identity, options);
         for (int tried = 1; ; tried++) {
             server.choosePorts();

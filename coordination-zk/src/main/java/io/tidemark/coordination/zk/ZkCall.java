@@ -139,6 +139,12 @@ final class ZkCall<T> {
         fail(ZkErrors.refused(code, what.toString(), servers));
     }
 
+    /** Ends a write whose reply does not say whether it was applied. */
+    void failInconclusive(Code code) {
+        fail(new OutcomeUnknownException("ZooKeeper failed during a write, which may have been applied: code=" + code
+                + ", " + where() + "; see the server's log"));
+    }
+
     private String where() {
         return "call=" + what + ", servers=" + servers + ", timeout=" + timeout;
     }

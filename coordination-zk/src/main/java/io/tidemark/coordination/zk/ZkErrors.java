@@ -30,4 +30,31 @@ final class ZkErrors {
             default -> new CoordinationException("ZooKeeper refused a request: " + where);
         };
     }
+
+    /**
+     * Whether the code proves that a transaction was not applied. Others do not: the server's FinalRequestProcessor
+     * replies MARSHALLINGERROR to any unexpected exception after it has applied the transaction.
+     */
+    static boolean provesNotApplied(Code code) {
+        return switch (code) {
+            case NONODE,
+                    NODEEXISTS,
+                    NOTEMPTY,
+                    BADVERSION,
+                    NOCHILDRENFOREPHEMERALS,
+                    BADARGUMENTS,
+                    NOAUTH,
+                    AUTHFAILED,
+                    INVALIDACL,
+                    SESSIONCLOSEDREQUIRESASLAUTH,
+                    SESSIONEXPIRED,
+                    SESSIONMOVED,
+                    THROTTLEDOP,
+                    QUOTAEXCEEDED,
+                    NOTREADONLY,
+                    EPHEMERALONLOCALSESSION,
+                    UNIMPLEMENTED -> true;
+            default -> false;
+        };
+    }
 }

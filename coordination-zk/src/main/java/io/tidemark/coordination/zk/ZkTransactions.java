@@ -143,6 +143,10 @@ final class ZkTransactions {
                 call.settle(plan.committed(reply.revision(), results));
                 return;
             }
+            if (!ZkErrors.provesNotApplied(reply.code())) {
+                call.failInconclusive(reply.code());
+                return;
+            }
             call.refusedByServer();
             int failed = results == null ? MultiPlan.NO_OP : plan.failedOp(results);
             if (call.isOver()) {
