@@ -6,6 +6,7 @@ import java.util.UUID;
 
 /**
  * Creates and describes topics, describes the cluster. Any thread; each call blocks, at most for the request timeout.
+ * After a failure, {@link TidemarkException#outcomeUnknown()} tells whether the change may have been made.
  */
 public interface Admin {
     /**

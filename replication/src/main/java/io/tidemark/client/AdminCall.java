@@ -6,6 +6,7 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the controller for a change of the cluster. */
@@ -13,6 +14,8 @@ final class AdminCall extends Call<AdminAnswer> {
     private final AdminCommand command;
     private final Metadata metadata;
     private final ErrorCode doneBefore;
+    /** Requests sent and not clearly rejected. */
+    private final AtomicInteger unresolved = new AtomicInteger();
 
     /**
      * A call.
@@ -50,6 +53,7 @@ final class AdminCall extends Call<AdminAnswer> {
 
     @Override
     void encode(MessageWriter writer, long correlationId) {
+        unresolved.incrementAndGet();
         command.encode(writer, correlationId);
     }
 
@@ -59,6 +63,9 @@ final class AdminCall extends Call<AdminAnswer> {
                 AdminAnswer.decode(messages.adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
         final ErrorCode code = reply.code();
         final String message = reply.message().isEmpty() ? code.text() : reply.message();
+        if (isRejection(code)) {
+            unresolved.decrementAndGet();
+        }
         if (code == ErrorCode.NONE || (code == doneBefore && outcomeUnknown())) {
             answer(new AdminAnswer(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
         } else if (code == ErrorCode.UNKNOWN_TOPIC) {
@@ -70,5 +77,24 @@ final class AdminCall extends Call<AdminAnswer> {
         } else {
             fail(new TidemarkException(code, message, null));
         }
+    }
+
+    /** Whether any attempt so far may have changed the cluster. Any thread. */
+    boolean mayHaveTakenEffect() {
+        return unresolved.get() > 0;
+    }
+
+    /** NOT_CONTROLLER is absent: a controller that resigns also sends it for writes in flight. */
+    private static boolean isRejection(ErrorCode code) {
+        return switch (code) {
+            case UNKNOWN_TOPIC,
+                    TOPIC_EXISTS,
+                    INVALID_REQUEST,
+                    NO_CHANGE,
+                    BACK_PRESSURE,
+                    UNSUPPORTED_VERSION,
+                    WRONG_CLUSTER -> true;
+            default -> false;
+        };
     }
 }

@@ -68,7 +68,11 @@ final class ClientAdmin implements Admin {
             isCreated = false;
         }
         // So that the caller can use it at once, whichever broker it asks next.
-        context.agent().awaitTopic(topic.name(), Deadlines.left(nowNs(), deadlineNs));
+        try {
+            context.agent().awaitTopic(topic.name(), Deadlines.left(nowNs(), deadlineNs));
+        } catch (TidemarkException failure) {
+            throw isCreated ? failure.withUnknownOutcome() : failure;
+        }
         return isCreated;
     }
 
@@ -162,16 +166,22 @@ final class ClientAdmin implements Admin {
     private List<PartitionOutcome> partitions(
             String what, AdminOperation operation, List<AdminCommand.Target> targets) {
         final AdminCommand command = AdminRequests.partitions(operation, targets, brokerTimeoutMs());
-        final AdminAnswer answer =
-                context.agent().ask(new AdminCall(what, command, ErrorCode.NONE, context.metadata(), deadlineNs()));
+        final AdminAnswer answer = change(what, command, ErrorCode.NONE, deadlineNs());
         return answer.results().stream()
                 .map(result ->
                         new PartitionOutcome(result.topic(), result.partition(), result.code(), result.message()))
                 .toList();
     }
 
-    private void change(String what, AdminCommand command, ErrorCode doneBefore, long deadlineNs) {
-        context.agent().ask(new AdminCall(what, command, doneBefore, context.metadata(), deadlineNs));
+    private AdminAnswer change(String what, AdminCommand command, ErrorCode doneBefore, long deadlineNs) {
+        final AdminCall call = new AdminCall(what, command, doneBefore, context.metadata(), deadlineNs);
+        try {
+            return context.agent().ask(call);
+        } catch (TidemarkException failure) {
+            // An interrupt ends only the wait; the call continues.
+            final boolean unknown = call.mayHaveTakenEffect() || failure.getCause() instanceof InterruptedException;
+            throw unknown ? failure.withUnknownOutcome() : failure;
+        }
     }
 
     /** The controller must give up before this client does, so that its reason is heard. */

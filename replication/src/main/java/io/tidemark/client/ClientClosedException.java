@@ -25,4 +25,13 @@ public final class ClientClosedException extends TidemarkException {
     ClientClosedException(String text, @Nullable Throwable cause) {
         super(ErrorCode.BROKER_CLOSING, text, cause);
     }
+
+    private ClientClosedException(String text, @Nullable Throwable cause, boolean outcomeUnknown) {
+        super(ErrorCode.BROKER_CLOSING, text, cause, outcomeUnknown);
+    }
+
+    @Override
+    TidemarkException withUnknownOutcome() {
+        return new ClientClosedException(unknownOutcomeMessage(), getCause(), true);
+    }
 }

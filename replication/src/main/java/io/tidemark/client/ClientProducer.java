@@ -384,7 +384,10 @@ final class ClientProducer implements Producer {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new TidemarkException(
-                    ErrorCode.REQUEST_TIMED_OUT, "interrupted while flushing; the records are still being sent", e);
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    "interrupted while flushing; the records are still being sent",
+                    e,
+                    true);
         } finally {
             flushLock.unlock();
             sender.flushers().decrementAndGet();

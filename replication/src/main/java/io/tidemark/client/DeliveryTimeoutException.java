@@ -2,7 +2,10 @@ package io.tidemark.client;
 
 import io.tidemark.wire.ErrorCode;
 
-/** The delivery timeout passed before the broker answered: whether the records were stored is unknown. */
+/**
+ * A send was not acknowledged within the delivery timeout, or its outcome can no longer be determined. The record may
+ * be stored unless {@link #outcomeUnknown()} is false.
+ */
 public final class DeliveryTimeoutException extends TidemarkException {
     private static final long serialVersionUID = 1L;
 
@@ -12,6 +15,10 @@ public final class DeliveryTimeoutException extends TidemarkException {
      * @param text what, where and what to do
      */
     public DeliveryTimeoutException(String text) {
-        super(ErrorCode.REQUEST_TIMED_OUT, text, null);
+        this(ErrorCode.REQUEST_TIMED_OUT, text, true);
+    }
+
+    DeliveryTimeoutException(ErrorCode reason, String text, boolean outcomeUnknown) {
+        super(reason, text, null, outcomeUnknown);
     }
 }

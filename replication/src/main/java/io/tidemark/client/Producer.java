@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * were sent later.
  *
  * <p>Each send is completed exactly once, per partition in the order of sending: with a position, or with a {@link
- * TidemarkException}. {@link DeliveryTimeoutException} means that the outcome is unknown; with other exceptions the
- * record was not stored.
+ * TidemarkException}. {@link TidemarkException#outcomeUnknown()} tells whether the record may be stored nevertheless.
+ * That happens only with {@link DeliveryTimeoutException} and {@link ClientClosedException}.
  *
  * <p>Key, value and headers are copied before a send returns. Memory for records under way is bounded ({@link
  * ProducerConfig#bufferBytes()}): when it is used up a send waits, at most {@link ProducerConfig#blockTimeout()}, and

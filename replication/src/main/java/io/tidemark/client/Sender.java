@@ -277,8 +277,12 @@ final class Sender {
         return work;
     }
 
+    private static boolean isOutcomeUnknown(ProducerBatch batch) {
+        return batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
+    }
+
     private void giveUp(PartitionQueue queue, ProducerBatch batch) {
-        final boolean open = batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
+        final boolean open = isOutcomeUnknown(batch);
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", deliveryTimeout=" + config.deliveryTimeout() + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
@@ -288,9 +292,11 @@ final class Sender {
         } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
             batch.fail(new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where));
         } else if (open) {
-            batch.fail(new DeliveryTimeoutException("outcome unknown, no answer in time: " + where));
+            final String why = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no answer in time";
+            batch.fail(new DeliveryTimeoutException("outcome unknown, " + why + ": " + where));
         } else {
-            batch.fail(new DeliveryTimeoutException("not stored in time: " + where));
+            batch.fail(
+                    new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, "not stored in time: " + where, false));
         }
         gap(batch);
     }
@@ -359,7 +365,7 @@ final class Sender {
             }
             for (ProducerBatch left : window) {
                 if (left.state() != ProducerBatch.State.DONE) {
-                    left.fail(failure);
+                    left.fail(isOutcomeUnknown(left) ? failure.withUnknownOutcome() : failure);
                 }
             }
             complete(queue);
@@ -381,12 +387,15 @@ final class Sender {
             case RETRY_MAYBE_STORED -> retry(batch, code, text, true);
             case SEQUENCE -> onSequenceRefused(queue, batch, code, text);
             case REFUSED -> {
-                batch.fail(new TidemarkException(
-                        code,
-                        "refused by the broker: topic=" + queue.topic() + ", partition=" + queue.partition() + ", code="
-                                + code + ", text=" + (text.isEmpty() ? code.text() : text)
-                                + (batch.maybeStored() ? "; an earlier attempt may have been stored" : ""),
-                        null));
+                final String message = "refused by the broker: topic=" + queue.topic() + ", partition="
+                        + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
+                batch.fail(
+                        batch.maybeStored()
+                                ? new DeliveryTimeoutException(
+                                        code,
+                                        "outcome unknown, " + message + "; an earlier attempt may have been stored",
+                                        true)
+                                : new TidemarkException(code, message, null));
                 gap(batch);
             }
         }
@@ -401,9 +410,9 @@ final class Sender {
         metadata.refresh();
     }
 
-    /** A new leader is found within moments; replicas may be missing for long, so that those tries get rarer. */
+    /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
     private long pauseAfter(ProducerBatch batch, ErrorCode code) {
-        if (code != ErrorCode.NOT_ENOUGH_REPLICAS) {
+        if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
             return RETRY_PAUSE_NS;
         }
         return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
@@ -476,7 +485,8 @@ final class Sender {
                 case NONE, DUPLICATE_SEQUENCE -> STORED;
                 case UNKNOWN_TOPIC, STALE_EPOCH, UNKNOWN_EPOCH, NOT_ENOUGH_REPLICAS, CORRUPT_BATCH, BACK_PRESSURE ->
                     RETRY_NOT_STORED;
-                case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING ->
+                // INTERNAL also stands for codes that this version does not know.
+                case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
                     RETRY_MAYBE_STORED;
                 case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER, STALE_PRODUCER_EPOCH -> SEQUENCE;
                 case NOT_REPLICA,
@@ -491,7 +501,6 @@ final class Sender {
                         INVALID_FETCH_SESSION,
                         UNSUPPORTED_VERSION,
                         WRONG_CLUSTER,
-                        INTERNAL,
                         REPLICAS_NOT_READY,
                         NO_CHANGE,
                         RECORDS_LOST -> REFUSED;

@@ -8,6 +8,7 @@ public class TidemarkException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCode reason;
+    private final boolean outcomeUnknown;
 
     /**
      * Says what failed.
@@ -17,7 +18,12 @@ public class TidemarkException extends RuntimeException {
      * @param cause or null
      */
     public TidemarkException(ErrorCode reason, String text, @Nullable Throwable cause) {
+        this(reason, text, cause, false);
+    }
+
+    TidemarkException(ErrorCode reason, String text, @Nullable Throwable cause, boolean outcomeUnknown) {
         super(text, cause);
+        this.outcomeUnknown = outcomeUnknown;
         this.reason = reason;
     }
 
@@ -37,5 +43,24 @@ public class TidemarkException extends RuntimeException {
      */
     public boolean retriable() {
         return reason.retriable();
+    }
+
+    /**
+     * Whether the failed send or admin call may have taken effect, or still may. Sending the record again can then
+     * store it twice.
+     *
+     * @return false if the record was not stored, or the change was not made, and never will be
+     */
+    public boolean outcomeUnknown() {
+        return outcomeUnknown;
+    }
+
+    /** A copy for an operation that may have taken effect. The original may be shared with others that did not. */
+    TidemarkException withUnknownOutcome() {
+        return new TidemarkException(reason, unknownOutcomeMessage(), getCause(), true);
+    }
+
+    final String unknownOutcomeMessage() {
+        return "outcome unknown, " + getMessage();
     }
 }

@@ -14,4 +14,13 @@ public final class UnknownTopicException extends TidemarkException {
     public UnknownTopicException(String text) {
         super(ErrorCode.UNKNOWN_TOPIC, text, null);
     }
+
+    private UnknownTopicException(String text, boolean outcomeUnknown) {
+        super(ErrorCode.UNKNOWN_TOPIC, text, null, outcomeUnknown);
+    }
+
+    @Override
+    TidemarkException withUnknownOutcome() {
+        return new UnknownTopicException(unknownOutcomeMessage(), true);
+    }
 }

@@ -282,7 +282,8 @@ final class CompletionStage {
     private void onRelease(ReplicationEvent event) {
         LanePartition partition = event.partition;
         if (partition != null) {
-            failPending(partition, ErrorCode.UNKNOWN_TOPIC);
+            // These batches were appended; UNKNOWN_TOPIC would tell the producer that they were not.
+            failPending(partition, ErrorCode.NOT_LEADER);
             partition.log.giveUp();
         }
         if (event.released != null) {

@@ -44,6 +44,8 @@ final class FakeCluster implements AutoCloseable {
         REFUSE,
         /** Appends, and closes the connection instead of answering. */
         APPEND_AND_CLOSE,
+        /** Appends, and replies with an error. */
+        APPEND_AND_FAIL,
         /** Appends and never answers. */
         APPEND_AND_KEEP_SILENT,
         /** Closes the connection without appending. */
@@ -372,7 +374,7 @@ final class FakeCluster implements AutoCloseable {
                         }
                     });
                 }
-                case SERVE, SERVE_LATE, APPEND_AND_CLOSE, APPEND_AND_KEEP_SILENT ->
+                case SERVE, SERVE_LATE, APPEND_AND_FAIL, APPEND_AND_CLOSE, APPEND_AND_KEEP_SILENT ->
                     append(connection, request, partition, act);
             }
         }
@@ -398,6 +400,8 @@ final class FakeCluster implements AutoCloseable {
             }
             if (act == Act.APPEND_AND_CLOSE) {
                 connection.close();
+            } else if (act == Act.APPEND_AND_FAIL) {
+                answer(connection, request, refusal, -1, -1);
             } else if (act == Act.SERVE && request.acks() != 0) {
                 answer(connection, request, code, base, base + batch.recordCount());
             } else if (act == Act.SERVE_LATE) {

@@ -40,7 +40,7 @@ class LaneReleaseTest extends LaneFixture {
         cluster.run();
 
         assertEquals(1, released.get());
-        assertEquals(ErrorCode.UNKNOWN_TOPIC, client.reply(produce).code());
+        assertEquals(ErrorCode.NOT_LEADER, client.reply(produce).code());
         assertNotEquals(ErrorCode.NONE, client.reply(consume).code());
         long late = client.produce(doomed, 0, ALL, "b");
         cluster.run();

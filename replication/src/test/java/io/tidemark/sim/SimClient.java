@@ -366,17 +366,19 @@ final class SimClient extends SimProcess {
         } else {
             boolean isRefused = isRefusal(failure);
             history.end(record, isRefused ? History.Outcome.REFUSED : History.Outcome.UNKNOWN, -1);
-            cluster.oracle()
-                    .sometimes()
-                    .reached(isRefused ? "record refused for want of replicas" : "outcome unknown to a producer");
+            if (!isRefused
+                    || failure instanceof NotEnoughReplicasException
+                    || failure instanceof DeliveryTimeoutException) {
+                cluster.oracle()
+                        .sometimes()
+                        .reached(isRefused ? "record refused for want of replicas" : "outcome unknown to a producer");
+            }
             world.trace().mix(String.valueOf(failure.getMessage()));
         }
     }
 
     /** Whether a failure says that the record is not stored and never will be. */
     private static boolean isRefusal(Throwable failure) {
-        return failure instanceof NotEnoughReplicasException
-                || (failure instanceof DeliveryTimeoutException
-                        && String.valueOf(failure.getMessage()).startsWith("not stored"));
+        return failure instanceof TidemarkException known && !known.outcomeUnknown();
     }
 }
