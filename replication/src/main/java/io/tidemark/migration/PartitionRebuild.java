@@ -129,15 +129,20 @@ final class PartitionRebuild {
         if (!log.problem().isEmpty()) {
             return Optional.of("has a corrupt log (" + log.problem() + ")");
         }
+        return firstLostOffset(log)
+                .map(offset -> "has committed records from offset " + offset + " that the newest log lacks");
+    }
+
+    /** Finds committed records of this log that neither the chosen log nor an earlier declared loss accounts for. */
+    private Optional<Long> firstLostOffset(LogSummary log) {
         int epoch = log.end().lastEpoch();
-        long sharedEnd = best.map(chosen -> chosen.endOfEpoch(epoch)).orElse(0L);
-        return epoch >= Math.max(0, earlierLoss.leaderEpoch()) && log.highWatermark() > sharedEnd
-                ? Optional.of("has committed records from offset " + sharedEnd + " that the newest log lacks")
-                : Optional.empty();
+        return best.map(chosen -> chosen.endOfEpoch(epoch))
+                .filter(sharedEnd ->
+                        epoch >= Math.max(0, earlierLoss.leaderEpoch()) && log.highWatermark() > sharedEnd);
     }
 
     /** Whether enough replicas to form an ISR may have lost their last writes. */
-    boolean mayHaveLostTail() {
+    private boolean mayHaveLostTail() {
         long affected = replicas()
                 .map(brokers::condition)
                 .filter(condition -> condition == Condition.FLUSHED_LOST
@@ -164,6 +169,9 @@ final class PartitionRebuild {
                 .mapToInt(log -> log.end().lastEpoch())
                 .reduce(known.map(PartitionState::leaderEpoch).orElse(0), Math::max);
         int leaderEpoch = Math.addExact(highestEpoch, RebuildPlanner.EPOCH_MARGIN);
+        long lossFrom = logs.values().stream()
+                .flatMap(log -> firstLostOffset(log).stream())
+                .reduce(summary.endOffset(), Math::min);
         return new PartitionState(
                 assignment,
                 continued().map(PartitionState::adding).orElse(List.of()),
@@ -178,6 +186,6 @@ final class PartitionRebuild {
                 topic.durability().isForced() ? Durability.FSYNCING : topic.durability(),
                 controllerEpoch,
                 continued().map(PartitionState::target).orElse(List.of()),
-                summary.isLossDeclared() ? new RecordLoss(leaderEpoch, summary.endOffset()) : earlierLoss);
+                summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss);
     }
 }

@@ -22,7 +22,7 @@ public record RebuildReport(String clusterId, List<Partition> partitions, List<S
      * @param isr the brokers with the most complete log, one of which must start before the partition has a leader;
      *     empty if there is no usable log, in which case the first replica that starts leads
      * @param endOffset the end offset of that log
-     * @param isLossDeclared whether this rebuild declares that records from the end offset on may be lost
+     * @param isLossDeclared whether this rebuild declares that committed records may be lost
      */
     public record Partition(
             String topic,

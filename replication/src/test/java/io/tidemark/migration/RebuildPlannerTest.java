@@ -1,0 +1,186 @@
+package io.tidemark.migration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.controller.TopicState;
+import io.tidemark.coordination.Key;
+import io.tidemark.metadata.Inventory;
+import io.tidemark.metadata.Inventory.Condition;
+import io.tidemark.metadata.Inventory.EpochStart;
+import io.tidemark.metadata.Inventory.LogSummary;
+import io.tidemark.metadata.InventoryJson;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.migration.RebuildPlanner.Plan;
+import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.Replica;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class RebuildPlannerTest {
+    private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
+    private static final TopicState TOPIC = new TopicState("t", ID.topicId(), 1, 2, 2, Durability.REPLICATED);
+    private static final Key STATE_KEY = MetadataKeys.partitionState("t", ID);
+    private static final long INCARNATION = 4;
+    private static final Replica ONE = new Replica(1, INCARNATION);
+    private static final Replica TWO = new Replica(2, INCARNATION);
+    private static final PartitionState STATE =
+            PartitionState.initial(List.of(1, 2), List.of(ONE, TWO), 2, Durability.REPLICATED, 1);
+    private static final EpochStart FIRST = new EpochStart(0, 0);
+
+    private final Map<Key, byte[]> store = new HashMap<>();
+    private final Set<Integer> lostBrokers = new HashSet<>();
+    private final Set<UUID> deletedTopics = new HashSet<>();
+    private Optional<ReplicaMetadata> saved = Optional.of(new ReplicaMetadata(TOPIC, STATE));
+    private Condition condition = Condition.INTACT;
+
+    @Test
+    void shouldPreferTheLaterEpochToTheLongerLog() {
+        Plan plan = plan(broker(1, log(90, 40, FIRST)), broker(2, log(50, 50, FIRST, new EpochStart(3, 40))));
+
+        assertEquals(List.of(TWO), state(plan).isr());
+        assertEquals(3 + RebuildPlanner.EPOCH_MARGIN, state(plan).leaderEpoch());
+        assertEquals(RecordLoss.NONE, state(plan).loss());
+    }
+
+    @Test
+    void shouldReportCommittedRecordsThatTheLaterEpochLacks() {
+        Plan plan = plan(broker(1, log(90, 90, FIRST)), broker(2, log(95, 95, FIRST, new EpochStart(3, 40))));
+
+        assertEquals(
+                List.of("t-0: broker 1 has committed records from offset 40 that the newest log lacks"),
+                plan.report().risks());
+        assertEquals(40, state(plan).loss().fromOffset());
+    }
+
+    @Test
+    void shouldPreferALogEmptiedByRetentionToAStaleOne() {
+        assertEquals(
+                List.of(TWO),
+                state(plan(broker(1, log(50, 50, FIRST)), broker(2, log(90, 90))))
+                        .isr());
+    }
+
+    @Test
+    void shouldDeclareALossForAMissingReplica() {
+        PartitionState state = state(plan(broker(1, log(50, 50, FIRST))));
+
+        assertEquals(new RecordLoss(state.leaderEpoch(), 50), state.loss());
+        assertEquals(List.of(1, 2), state.assignment());
+    }
+
+    @Test
+    void shouldMakeAReplicaElectableAfterAPowerFailure() {
+        Inventory intact = broker(1, log(40, 40, FIRST));
+        condition = Condition.UNFLUSHED_LOST;
+        Inventory restarted = broker(2, log(50, 40, FIRST));
+
+        assertEquals(
+                List.of(new Replica(2, INCARNATION + 1)),
+                state(plan(intact, restarted)).isr());
+        assertTrue(state(plan(intact, restarted)).loss().isNone());
+        assertFalse(state(plan(broker(1, log(40, 40, FIRST)), restarted)).loss().isNone());
+    }
+
+    @Test
+    void shouldUseAnOlderCopyOnlyIfDeclared() {
+        store.put(MetadataKeys.brokerIncarnation(1), MetadataJson.encodeNumber(9));
+        Inventory copy = broker(1, log(50, 50, FIRST));
+        assertThrows(MigrationException.class, () -> plan(copy));
+
+        lostBrokers.add(1);
+        assertEquals(List.of(new Replica(1, 10)), state(plan(copy)).isr());
+    }
+
+    @Test
+    void shouldContinueAReassignment() {
+        Inventory behind = broker(2, log(40, 40, FIRST));
+        saved = Optional.of(new ReplicaMetadata(TOPIC, STATE.withReplicas(List.of(1, 2), List.of(3, 1), ONE)));
+
+        Plan plan = plan(broker(1, log(50, 50, FIRST)), behind, broker(3));
+
+        assertEquals(List.of(3, 1), state(plan).target());
+        assertEquals(List.of(), plan.report().risks());
+    }
+
+    @Test
+    void shouldFollowLogsThatMovedAfterTheBackup() {
+        saved = Optional.empty();
+        store.put(STATE_KEY, MetadataJson.encode(STATE));
+
+        Plan plan = plan(broker(1), broker(2, log(50, 50, FIRST)), broker(3, log(50, 50, FIRST)));
+
+        assertEquals(List.of(2, 3), state(plan).assignment());
+        assertEquals(List.of(), plan.report().risks());
+    }
+
+    @Test
+    void shouldDropDeletedTopicsAndRestoredAdminRequests() {
+        store.put(MetadataKeys.topic("t"), MetadataJson.encode(TOPIC));
+        store.put(STATE_KEY, MetadataJson.encode(STATE));
+        store.put(MetadataKeys.DELETE_TOPICS.child("u"), new byte[0]);
+
+        assertTrue(Collections.disjoint(
+                store.keySet(), plan(broker(1), broker(2)).values().keySet()));
+    }
+
+    @Test
+    void shouldLetTheOperatorChooseBetweenTwoTopicsOfOneName() {
+        UUID oldId = new UUID(2, 2);
+        Inventory current = broker(1, log(50, 50, FIRST));
+        Inventory old =
+                broker(3, new LogSummary("t", new PartitionId(oldId, 0), List.of(FIRST), 99, 99, "", Optional.empty()));
+        assertThrows(MigrationException.class, () -> plan(current, old));
+
+        deletedTopics.add(oldId);
+        store.putAll(plan(current, old).values());
+        deletedTopics.clear();
+        assertEquals(List.of(ONE), state(plan(current, old)).isr());
+    }
+
+    @Test
+    void shouldPlanTheSameAfterAnyPartOfThePlanWasWritten() {
+        Inventory[] brokers = {broker(1, log(40, 40, FIRST)), broker(2, log(50, 40, FIRST))};
+        Plan first = plan(brokers);
+        new TreeMap<>(first.values()).forEach((key, value) -> {
+            store.put(key, value);
+            assertEquals(first.report().partitions(), plan(brokers).report().partitions());
+        });
+    }
+
+    private LogSummary log(long end, long highWatermark, EpochStart... epochs) {
+        return new LogSummary("t", ID, List.of(epochs), end, highWatermark, "", saved);
+    }
+
+    private Inventory broker(int id, LogSummary... logs) {
+        Inventory inventory =
+                new Inventory("cluster", id, INCARNATION, condition, 7, List.of(logs), List.of(), List.of());
+        assertEquals(inventory, InventoryJson.decode(InventoryJson.encode(inventory)));
+        return inventory;
+    }
+
+    private Plan plan(Inventory... inventories) {
+        return RebuildPlanner.plan(List.of(inventories), store, lostBrokers, deletedTopics, 0);
+    }
+
+    private static PartitionState state(Plan plan) {
+        return MetadataJson.decodePartition(
+                "state", Objects.requireNonNull(plan.values().get(STATE_KEY)));
+    }
+}
