@@ -117,8 +117,10 @@ final class LogFolders {
      * @throws IOException when it cannot be read
      */
     boolean hasLostTopicId(TopicPartition partition) throws IOException {
-        return fileSystem.exists(folderOf(partition).resolve(PartitionMetadata.FILE_NAME))
-                && topicIdOf(partition).isEmpty();
+        final String text = SmallFile.read(fileSystem, folderOf(partition).resolve(PartitionMetadata.FILE_NAME));
+        return text != null
+                && PartitionMetadata.parse(text).isEmpty()
+                && PartitionMetadata.laterVersion(text).isEmpty();
     }
 
     /**

@@ -5,6 +5,7 @@ import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.MissingMark;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.recovery.StoreState;
 import io.tidemark.log.recovery.SuspectPages;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentFolder;
@@ -18,6 +19,7 @@ final class LogOpening {
     private final StoreLedger ledger;
     private final MappingCache cache;
     private final LogHost host;
+    private final DirectoryLayout layout;
 
     /**
      * What opens the logs of a store.
@@ -34,6 +36,12 @@ final class LogOpening {
         this.ledger = ledger;
         this.cache = cache;
         this.host = host;
+        this.layout = new DirectoryLayout(fileSystem, ledger.state().equals(StoreState.NEW));
+    }
+
+    UUID assignTopicId(TopicPartition partition, UUID topicId) throws IOException {
+        layout.assignMissingTopicId(folders.folderOf(partition), topicId);
+        return topicId;
     }
 
     /**
@@ -47,6 +55,8 @@ final class LogOpening {
      * @throws IOException when the disk fails
      */
     Log open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use) throws IOException {
+        layout.requireSupported(folders.folderOf(partition));
+        ledger.beginRun();
         final boolean isNew = !folders.isPresent(partition, topicId);
         if (isNew) {
             // Before the folder is made: what was noted for another log of this name must not count for this one.
@@ -59,8 +69,12 @@ final class LogOpening {
         final LastStop lastStop = isNew ? LastStop.PROCESS_ENDED : ledger.lastStopOf(partition, folder.directory());
         final long recoveryPoint = isNew ? 0 : ledger.offsets().recoveryPoint(partition);
         final long logStart = ledger.offsets().logStart(partition);
-        final RecoveredLog recovered =
-                recover(partition, folder, new LogRecovery(folder, host.dying(), lastStop, recoveryPoint), logStart);
+        final boolean isImported = !isNew && layout.isImported(folder.directory());
+        final RecoveredLog recovered = recover(
+                partition,
+                folder,
+                new LogRecovery(folder, host.dying(), lastStop, recoveryPoint, isImported),
+                logStart);
         boolean isOpen = false;
         try {
             if (recovered.report().lostOffsets() > 0) {
@@ -89,6 +103,12 @@ final class LogOpening {
             // What lay behind the end is lost. That it was forced or committed says nothing of what comes in its place.
             ledger.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
             ledger.offsets().lowerHighWatermark(partition, log.logEndOffset());
+            if (isImported) {
+                // The usual recovery rules apply from now on, so the recovery point must lie above any gaps.
+                log.flush();
+                ledger.offsets().writeRecoveryPoint(partition, log.logEndOffset());
+                layout.finishImport(folder.directory(), topicId);
+            }
             isOpen = true;
             return log;
         } finally {

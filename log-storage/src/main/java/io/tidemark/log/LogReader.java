@@ -249,7 +249,7 @@ final class LogReader {
             if (isSound(batch)) {
                 throw e;
             }
-            throw LogState.damaged(slice.placeOf(at), e);
+            throw slice.errorAt(at, e);
         }
     }
 
@@ -273,7 +273,7 @@ final class LogReader {
         try {
             batch.wrap(slice.buffer(), at, end - at);
         } catch (final InvalidBatchException e) {
-            throw LogState.damaged(slice.placeOf(at), e);
+            throw slice.errorAt(at, e);
         }
     }
 }

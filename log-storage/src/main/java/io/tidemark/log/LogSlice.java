@@ -94,15 +94,13 @@ public final class LogSlice implements AutoCloseable {
         return true;
     }
 
-    /**
-     * Where a batch of the last read stands, for messages.
-     *
-     * @param at its index in the buffer
-     * @return file and position
-     */
-    String placeOf(int at) {
+    /** Returns the error for the batch of the last read that starts at this index and cannot be parsed. */
+    StorageException errorAt(int at, InvalidBatchException cause) {
         final Segment segment = source;
-        return "file=" + (segment == null ? "none" : segment.path()) + ", position=" + at;
+        final StorageException unsupported = segment == null ? null : segment.unsupportedAt(at);
+        return unsupported != null
+                ? unsupported
+                : LogState.damaged("file=" + (segment == null ? "none" : segment.path()) + ", position=" + at, cause);
     }
 
     /**

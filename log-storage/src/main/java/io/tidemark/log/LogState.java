@@ -51,6 +51,8 @@ final class LogState {
     final NanoClock clock;
     /** Wakes readers at the end. */
     final LogSignal signal = new LogSignal();
+    /** Outcomes of Kafka transactions, loaded on demand. */
+    final TransactionMarkers transactions = new TransactionMarkers();
     /** What is asked before blocks are written. */
     final DiskReserve reserve;
     /** What readers see. */

@@ -179,13 +179,17 @@ public final class LogStore implements AutoCloseable {
                 : new StorageException(what + ": folder=" + directory + "; check the disk", cause);
     }
 
-    /**
-     * A fresh id.
-     *
-     * @return an id that was never used
-     */
     UUID newId() {
         return fileSystem.newId();
+    }
+
+    /** Returns a new topic id for a log that has none; records that are already there become part of that topic. */
+    UUID assignTopicId(TopicPartition tp) {
+        try {
+            return opening.assignTopicId(tp, newId());
+        } catch (final IOException e) {
+            throw failed("topic id cannot be written: log=" + tp, e);
+        }
     }
 
     /**
@@ -258,7 +262,6 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            ledger.beginRun();
             final Log log = opening.open(tp, topicId, config, use);
             logs.add(log);
             ledger.logOpened(log);

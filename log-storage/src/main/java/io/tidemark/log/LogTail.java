@@ -11,6 +11,9 @@ import java.util.Optional;
  * by a handler, in place. It waits for what was appended, not for what was forced. While it waits and between two calls
  * it holds no lease, so that an idle one keeps no space of a log that was deleted. Not thread-safe; appends and other
  * tails go on meanwhile.
+ *
+ * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
+ * marker in the log are returned.
  */
 public final class LogTail implements AutoCloseable {
     private static final int READ_BYTES = 1 << 20;
@@ -215,9 +218,8 @@ public final class LogTail implements AutoCloseable {
             startAnew();
             throw e;
         } catch (final InvalidBatchException e) {
-            final String place = slice.placeOf(openedAt);
             startAnew();
-            throw LogState.damaged(place, e);
+            throw slice.errorAt(openedAt, e);
         } catch (final InternalError e) {
             throw unreadable(e);
         }
@@ -236,12 +238,21 @@ public final class LogTail implements AutoCloseable {
         batchAt += batch.sizeInBytes();
         // First of all: the bit of a control batch may be the one that was flipped.
         batch.ensureValid();
-        if (batch.isControl()) {
+        if (batch.isControl() || (batch.isTransactional() && isAborted())) {
             position = Math.max(position, batch.nextOffset());
             return;
         }
         cursor = batch.records();
         hasCursor = true;
+    }
+
+    private boolean isAborted() {
+        try {
+            return state.transactions.isAborted(log, state.view.generation(), batch);
+        } catch (final RuntimeException e) {
+            startAnew();
+            throw e;
+        }
     }
 
     private boolean readOn() {

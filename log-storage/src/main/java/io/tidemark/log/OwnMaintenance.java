@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.io.SystemFileSystem;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -37,6 +38,7 @@ final class OwnMaintenance {
      * @return the log, which closes its store
      */
     static Log openAlone(Path dir, LogConfig config, boolean isShared) {
+        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, ALONE);
         return openAlone(LogStore.open(dir, LogStoreConfig.defaults()), config, isShared);
     }
 
@@ -50,7 +52,7 @@ final class OwnMaintenance {
      */
     static Log openAlone(LogStore store, LogConfig config, boolean isShared) {
         try {
-            final UUID id = store.topicIdOf(ALONE).orElseGet(store::newId);
+            final UUID id = store.topicIdOf(ALONE).orElseGet(() -> store.assignTopicId(ALONE));
             final Log log = store.openLog(ALONE, id, config, new LogUse(() -> Long.MAX_VALUE, isShared));
             final OwnMaintenance own = new OwnMaintenance(store);
             if (isShared) {

@@ -23,6 +23,7 @@ final class StoreLock {
     static Closeable take(FileSystem fileSystem, Path directory) {
         try {
             fileSystem.createDirectories(directory);
+            DirectoryLayout.requireDataDirectory(fileSystem, directory);
             return fileSystem.lock(directory.resolve(LOCK));
         } catch (final LockHeldException e) {
             throw new StorageException(

@@ -180,6 +180,13 @@ final class StoreOffsets {
      */
     synchronized void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException {
         if (recoveryPoint(partition) > offset) {
+            writeRecoveryPoint(partition, offset);
+        }
+    }
+
+    /** Sets a recovery point durably. */
+    synchronized void writeRecoveryPoint(TopicPartition partition, long offset) throws IOException {
+        if (recoveryPoint(partition) != offset) {
             final Map<TopicPartition, Long> next = new HashMap<>(recoveryPoints);
             next.put(partition, offset);
             arePointsWritten = recoveryFiles.write(next);

@@ -85,7 +85,8 @@ final class StoreRecovery {
         try {
             final UUID topicId = store.topicIdOf(partition)
                     .orElseThrow(() -> new StorageException("folder of a log states no topic id: log=" + partition
-                            + "; restore its partition.metadata, or move the folder away"));
+                            + "; its partition.metadata is missing, corrupt or of a later version:"
+                            + " restore it, or move the folder away"));
             log = store.openLog(partition, topicId, config);
             log.close();
         } catch (final StorageException e) {

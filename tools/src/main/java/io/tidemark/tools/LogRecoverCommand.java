@@ -7,6 +7,7 @@ import io.tidemark.log.RecoveryListener;
 import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintStream;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Parameters;
                     + " ends, rebuilds indexes. Damage below what was forced to the disk is reported and left alone."
                     + " Logs that were cleanly closed are not read: 'tidemark log verify' reads them. No broker may be"
                     + " running.",
-            "Exit code 1 when any log is damaged or cannot be read."
+            "Exit code 1 when any log is corrupt, has an unsupported format or cannot be read."
         })
 final class LogRecoverCommand implements Callable<Integer> {
     private static final String THREADS = "4";
@@ -128,7 +129,8 @@ final class LogRecoverCommand implements Callable<Integer> {
         @Override
         public void failed(TopicPartition partition, StorageException failure, int done, int all) {
             total = all;
-            out.println("[" + done + "/" + all + "] " + partition + " DAMAGED: " + failure.getMessage());
+            String status = failure instanceof UnsupportedFormatException ? " UNSUPPORTED: " : " DAMAGED: ";
+            out.println("[" + done + "/" + all + "] " + partition + status + failure.getMessage());
         }
     }
 }

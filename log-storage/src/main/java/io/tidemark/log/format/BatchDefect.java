@@ -28,7 +28,7 @@ public enum BatchDefect {
     BAD_OFFSET("field=baseOffset is negative or too large", false),
     /** The epoch is negative. */
     BAD_EPOCH("field=leaderEpoch is negative", false),
-    /** Only one of producer id, epoch and sequence is set. */
+    /** The producer id is below -1, or is set with an invalid epoch or sequence. */
     BAD_PRODUCER("field=producerId contradicts the epoch or the sequence of the producer", false),
     /** A timestamp is below -1, or the greatest one is not that of the records. */
     BAD_TIMESTAMP("field=maxTimestamp is not the greatest timestamp of the records, or one is below -1", false),

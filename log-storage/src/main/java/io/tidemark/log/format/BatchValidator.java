@@ -61,12 +61,12 @@ public final class BatchValidator {
         final long producerId = buffer.getLong(index + BatchDescriptor.PRODUCER_ID, BIG_ENDIAN);
         final short producerEpoch = buffer.getShort(index + BatchDescriptor.PRODUCER_EPOCH, BIG_ENDIAN);
         final int sequence = buffer.getInt(index + BatchDescriptor.BASE_SEQUENCE, BIG_ENDIAN);
-        if (producerId < -1 || producerEpoch < -1 || sequence < -1) {
-            return BatchDefect.BAD_PRODUCER;
+        if (producerId == -1) {
+            // Kafka ignores epoch and sequence without a producer id. KafkaJS and Sarama write 0 there.
+            return BatchDefect.NONE;
         }
-        final boolean named = producerId >= 0;
         // A control batch has a producer and an epoch, but no sequence.
-        return named == (producerEpoch >= 0) && (named || sequence < 0) ? BatchDefect.NONE : BatchDefect.BAD_PRODUCER;
+        return producerId >= 0 && producerEpoch >= 0 && sequence >= -1 ? BatchDefect.NONE : BatchDefect.BAD_PRODUCER;
     }
 
     /**

@@ -14,6 +14,7 @@ import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Opens the folder of a log. After a clean stop only the headers behind the last index entry are looked at. Otherwise
  * every batch of the segments at and behind the recovery point is read through the channel and checked for order, epoch
  * order and checksum; behind the last good one the log is cut, forced, and what follows is removed back to front. A bad
- * batch below the recovery point is damage and is reported, not cut. Used once, by one thread.
+ * batch below the recovery point is damage and is reported, not cut. Neither is an unsupported batch with a valid
+ * checksum. Used once, by one thread.
  */
 public final class LogRecovery {
     private final SegmentFolder folder;
@@ -32,6 +34,7 @@ public final class LogRecovery {
     private final DyingFiles dying;
     private final LastStop lastStop;
     private final long recoveryPoint;
+    private final boolean isImported;
     private final EpochHistory history;
     private final List<FoundSegment> found = new ArrayList<>();
     private LeaderEpochs scannedEpochs = LeaderEpochs.EMPTY;
@@ -50,8 +53,11 @@ public final class LogRecovery {
      * @param dying what is still to be done with files that are leased
      * @param lastStop how the log was left
      * @param recoveryPoint end of what is said to be durable
+     * @param isImported whether the log was written elsewhere, so that gaps are no sign of a crash
      */
-    public LogRecovery(SegmentFolder folder, DyingFiles dying, LastStop lastStop, long recoveryPoint) {
+    public LogRecovery(
+            SegmentFolder folder, DyingFiles dying, LastStop lastStop, long recoveryPoint, boolean isImported) {
+        this.isImported = isImported;
         this.folder = folder;
         this.fileSystem = folder.fileSystem();
         this.dying = dying;
@@ -265,7 +271,15 @@ public final class LogRecovery {
             if (problem == null && scanner.defect() == BatchDefect.NONE) {
                 return !isHole(nextBase);
             }
-            refuseDamage(number, scanner, problem);
+            final UnsupportedBatch unsupported = isImported && problem != null
+                    ? new UnsupportedBatch(segment.path, end, problem, false)
+                    : UnsupportedBatch.at(file, segment.path, end, segment.size);
+            if (unsupported == null || !unsupported.isChecksummed()) {
+                refuseDamage(number, scanner, problem);
+            }
+            if (unsupported != null) {
+                throw unsupported.toException();
+            }
             cut(segment, end);
             return false;
         } finally {
@@ -290,6 +304,7 @@ public final class LogRecovery {
     /** Whether a whole segment may have been lost in front of the next one. Offsets may have gaps otherwise. */
     private boolean isHole(long nextBase) {
         return lastStop == LastStop.MACHINE_ENDED
+                && !isImported
                 && nextBase != Long.MAX_VALUE
                 && nextBase > expectedOffset
                 && nextBase > recoveryPoint;
@@ -300,12 +315,12 @@ public final class LogRecovery {
         final boolean isLast = number == found.size() - 1;
         final boolean isForced = expectedOffset < recoveryPoint;
         // The end of a process tears what it wrote last: the page cache kept all that it had stored before.
-        final boolean isKept = lastStop == LastStop.PROCESS_ENDED && isFollowed(number);
+        final boolean isKept = (isImported || lastStop == LastStop.PROCESS_ENDED) && isFollowed(number);
         final long position = scanner.position();
-        if (!isForced && (!isKept || scanner.isZeroFrom(position))) {
+        final String what = problem != null ? problem : scanner.problem();
+        if (!isForced && (!isKept || (!isImported && scanner.isZeroFrom(position)))) {
             return;
         }
-        final String what = problem != null ? problem : scanner.problem();
         // A recovery point that is ahead of a log with a clean end is a wrong recovery point (ST-05), not damage.
         if (!isLast || !scanner.isZeroFrom(position)) {
             throw new CorruptLogException(

@@ -4,6 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The file that names the topic id of a partition's folder, in Kafka's text layout and with Kafka's form of ids. */
@@ -13,6 +15,7 @@ public final class PartitionMetadata {
 
     private static final String VERSION = "version: 0";
     private static final String TOPIC_ID = "topic_id: ";
+    private static final Pattern LATER_VERSION = Pattern.compile("version: ([1-9]\\d*)\\R");
 
     private PartitionMetadata() {}
 
@@ -36,7 +39,7 @@ public final class PartitionMetadata {
         if (text == null) {
             return Optional.empty();
         }
-        final String[] lines = text.strip().split("\n", -1);
+        final String[] lines = text.strip().split("\r?\n", -1);
         return lines.length == 2 && lines[0].equals(VERSION) && lines[1].startsWith(TOPIC_ID)
                 ? parseId(lines[1].substring(TOPIC_ID.length()))
                 : Optional.empty();
@@ -71,5 +74,11 @@ public final class PartitionMetadata {
         } catch (final IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the version in the file's text if it is later than the supported one. */
+    public static Optional<String> laterVersion(@Nullable String text) {
+        final Matcher later = LATER_VERSION.matcher(text == null ? "" : text);
+        return later.lookingAt() ? Optional.of(later.group(1)) : Optional.empty();
     }
 }

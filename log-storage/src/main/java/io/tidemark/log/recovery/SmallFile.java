@@ -1,5 +1,6 @@
 package io.tidemark.log.recovery;
 
+import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -9,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +21,8 @@ public final class SmallFile {
     static final int BYTES_MAX = 64 << 20;
 
     private static final String SEAL = "crc32c=";
+    /** The first line of a properties file above version 1, or of a checkpoint above version 0. */
+    private static final Pattern LATER_VERSION = Pattern.compile("(?!version=1\\n)(?:version=)?([1-9]\\d*)\\n");
 
     private SmallFile() {}
 
@@ -93,6 +98,7 @@ public final class SmallFile {
      * @param fileSystem that holds it
      * @param path of the file
      * @return its lines without the checksum; null when it is not there or the checksum does not match
+     * @throws UnsupportedFormatException when the checksum matches and the file has a later version
      * @throws IOException when it is there and cannot be read
      */
     public static @Nullable String readSealed(FileSystem fileSystem, Path path) throws IOException {
@@ -105,7 +111,20 @@ public final class SmallFile {
             return null;
         }
         final String content = text.substring(0, seal);
-        return text.substring(seal).equals(SEAL + checksum(content) + "\n") ? content : null;
+        if (!text.substring(seal).equals(SEAL + checksum(content) + "\n")) {
+            return null;
+        }
+        final Matcher later = LATER_VERSION.matcher(content);
+        if (later.lookingAt()) {
+            throw unsupportedVersion(path, later.group(1));
+        }
+        return content;
+    }
+
+    /** Returns the error for a file that a later release wrote. */
+    public static UnsupportedFormatException unsupportedVersion(Path path, String version) {
+        return new UnsupportedFormatException("unsupported file version: file=" + path + ", version=" + version
+                + "; the file is unchanged, open the directory with the release that wrote it");
     }
 
     private static String checksum(String content) {

@@ -59,9 +59,19 @@ public final class StoreFiles {
         } catch (final IllegalArgumentException e) {
             throw damaged(META, "it is no properties file");
         }
-        final String directoryId = properties.getProperty("directory.id");
+        final String version = properties.getProperty("version", "0");
+        if (SmallNumber.parse(version) > 1) {
+            throw SmallFile.unsupportedVersion(directory.resolve(META), version);
+        }
+        final String node = properties.getProperty("node.id", properties.getProperty("broker.id"));
+        String directoryId = properties.getProperty("directory.id");
+        if (directoryId == null && node != null && !fileSystem.exists(directory.resolve(STATE))) {
+            // Older Kafka releases write no directory id. Their lines stay, so that they can still use the directory.
+            directoryId = PartitionMetadata.idText(fileSystem.newId());
+            SmallFile.replace(
+                    fileSystem, directory.resolve(META), text.stripTrailing() + "\ndirectory.id=" + directoryId + "\n");
+        }
         final Optional<UUID> id = directoryId == null ? Optional.empty() : PartitionMetadata.parseId(directoryId);
-        final String node = properties.getProperty("node.id");
         final long nodeId = node == null ? -1 : SmallNumber.parse(node);
         if (id.isEmpty() || nodeId > Integer.MAX_VALUE || (node != null && nodeId < 0)) {
             throw damaged(META, "directory.id=" + directoryId + ", node.id=" + node);

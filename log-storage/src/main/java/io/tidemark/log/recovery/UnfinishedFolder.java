@@ -34,7 +34,8 @@ public final class UnfinishedFolder {
      */
     public static boolean is(FileSystem fileSystem, Path folder) throws IOException {
         final String metadata = SmallFile.read(fileSystem, folder.resolve(PartitionMetadata.FILE_NAME));
-        if (PartitionMetadata.parse(metadata).isPresent()) {
+        if (PartitionMetadata.parse(metadata).isPresent()
+                || PartitionMetadata.laterVersion(metadata).isPresent()) {
             return false;
         }
         for (final Path path : fileSystem.list(folder)) {

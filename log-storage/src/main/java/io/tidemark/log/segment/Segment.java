@@ -2,6 +2,7 @@ package io.tidemark.log.segment;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
@@ -414,7 +415,22 @@ public final class Segment {
         return (int) bytes;
     }
 
-    private CorruptLogException noBatchAt(DirectBuffer buffer, int at, int limit) {
+    /** Returns the error for an unreadable batch that is provably not corrupt, or null for any other bytes. */
+    public @Nullable UnsupportedFormatException unsupportedAt(int position) {
+        try (FileHandle opened = folder.fileSystem().open(path, OpenMode.READ)) {
+            final UnsupportedBatch batch = UnsupportedBatch.at(opened, path, position, size());
+            return batch != null && batch.isChecksummed() ? batch.toException() : null;
+        } catch (final IOException e) {
+            // The caller reports the batch as corrupt.
+            return null;
+        }
+    }
+
+    private StorageException noBatchAt(DirectBuffer buffer, int at, int limit) {
+        final StorageException unsupported = unsupportedAt(at);
+        if (unsupported != null) {
+            return unsupported;
+        }
         final int left = limit - at;
         final BatchDefect defect = BatchValidator.checkHeader(buffer, at, left, Integer.MAX_VALUE);
         return new CorruptLogException("no batch where one was written: file=" + path + ", position=" + at + ", "

@@ -122,6 +122,12 @@ public final class SegmentScrubber {
             checkedTo = position;
             return null;
         }
+        if (segment.unsupportedAt(position) != null) {
+            // Reads report it. Reporting corruption here would make a broker replace the log.
+            isInDoubt = false;
+            checkedTo = size;
+            return null;
+        }
         return new CorruptLogException(
                 "closed segment is damaged: file=" + segment.path() + ", position=" + position + ", offset="
                         + nextOffset + ", problem=" + problem

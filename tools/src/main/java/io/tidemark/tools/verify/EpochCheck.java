@@ -3,13 +3,16 @@ package io.tidemark.tools.verify;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /**
  * Compares {@code leader-epoch-checkpoint} with the epochs in the batches, which it is told in order. Each epoch of the
  * batches must have an entry that says where its first batch begins. The first entry may begin earlier, in a part of
- * the log that was deleted; entries at or behind the end of the log are epochs without records.
+ * the log that was deleted; entries at or behind the end of the log are epochs without records. Kafka moves the
+ * first entry up to the log start offset, and its compaction leaves entries that point into offset gaps.
  */
 final class EpochCheck {
     private static final String FILE_NAME = "leader-epoch-checkpoint";
@@ -21,6 +24,9 @@ final class EpochCheck {
     private final Path file;
     private final Consumer<Finding> findings;
     private final List<Entry> expected = new ArrayList<>();
+    /** By epoch: the end of the batch that precedes its first batch. */
+    private final Map<Long, Long> previousEnds = new HashMap<>();
+
     private long endOffset;
 
     /**
@@ -40,10 +46,11 @@ final class EpochCheck {
      * @param batch that was read
      */
     void onBatch(LoggedBatch batch) {
-        endOffset = batch.lastOffset() + 1;
         if (expected.isEmpty() || expected.get(expected.size() - 1).epoch() < batch.leaderEpoch()) {
             expected.add(new Entry(batch.leaderEpoch(), batch.baseOffset(), 0));
+            previousEnds.put((long) batch.leaderEpoch(), endOffset);
         }
+        endOffset = batch.lastOffset() + 1;
     }
 
     private void find(long position, String what) {
@@ -54,9 +61,10 @@ final class EpochCheck {
      * Compares.
      *
      * @param isWhole whether all batches were seen and the log was closed; else only the form of the file is checked
+     * @param logStartMax the highest offset at which the log may start
      * @throws IOException if the file cannot be read
      */
-    void finish(boolean isWhole) throws IOException {
+    void finish(boolean isWhole, long logStartMax) throws IOException {
         String text = SmallFiles.read(file);
         if (text == null) {
             if (isWhole && !expected.isEmpty()) {
@@ -84,19 +92,37 @@ final class EpochCheck {
             }
         }
         if (isWhole) {
+            if (!found.isEmpty() && found.get(0).startOffset() <= Math.min(logStartMax, endOffset)) {
+                skipDeleted(found.get(0).startOffset());
+            }
             compare(found);
         }
+    }
+
+    /** Expects no entries for the records below the log start offset. */
+    private void skipDeleted(long logStart) {
+        while (!expected.isEmpty() && expected.get(0).startOffset() < logStart) {
+            Entry first = expected.remove(0);
+            long end = expected.isEmpty() ? endOffset : previousEnd(expected.get(0));
+            if (end > logStart) {
+                expected.add(0, new Entry(first.epoch(), logStart, 0));
+            }
+        }
+    }
+
+    private long previousEnd(Entry entry) {
+        return previousEnds.getOrDefault(entry.epoch(), 0L);
     }
 
     private void compare(List<Entry> found) {
         int at = 0;
         for (int i = 0; i < expected.size(); i++) {
             Entry want = expected.get(i);
-            boolean isFirst = i == 0;
+            long gapStart = previousEnd(want);
             while (at < found.size() && found.get(at).epoch() < want.epoch()) {
                 Entry extra = found.get(at++);
-                // Only in front of the first batch there may be an epoch whose records were deleted.
-                if (!isFirst || extra.startOffset() >= want.startOffset()) {
+                // An epoch whose records were all deleted starts in a gap.
+                if (extra.startOffset() < gapStart || extra.startOffset() >= want.startOffset()) {
                     find(extra.position(), "no batch has the epoch of an entry: field=epoch, " + describe(extra));
                 }
             }
@@ -105,7 +131,7 @@ final class EpochCheck {
                 continue;
             }
             Entry entry = found.get(at++);
-            if (isFirst ? entry.startOffset() > want.startOffset() : entry.startOffset() != want.startOffset()) {
+            if (entry.startOffset() < gapStart || entry.startOffset() > want.startOffset()) {
                 find(
                         entry.position(),
                         "an epoch begins elsewhere than the entry says: field=startOffset, " + describe(entry)

@@ -97,7 +97,8 @@ record FolderState(
         return new StopState(
                 isClean && !unrecovered.contains(name),
                 recoveryPoints.getOrDefault(name, -1L),
-                closedSizes.getOrDefault(name, 0L));
+                closedSizes.getOrDefault(name, 0L),
+                logStarts.getOrDefault(name, 0L));
     }
 
     /**
@@ -135,10 +136,14 @@ record FolderState(
             }
             FieldCheck check = new FieldCheck(file, text, "identity is damaged", RESTORE, findings)
                     .require("version", "0 or 1", Set.of("0", "1")::contains)
-                    .require("directory.id", "22 characters of base64url", id -> id.matches("[A-Za-z0-9_-]{22}"))
+                    .allow("directory.id", "22 characters of base64url", id -> id.matches("[A-Za-z0-9_-]{22}"))
                     .allow("node.id", "a number from 0 to " + Integer.MAX_VALUE, FolderState::isNodeId)
                     .allow("cluster.id", "a name", name -> !name.isBlank());
-            if (check.has("cluster.id") != check.has("node.id")) {
+            // Older Kafka releases write no directory id, and with ZooKeeper broker.id instead of node.id.
+            if (Files.exists(folder.resolve(STATE)) || !(check.has("node.id") || check.has("broker.id"))) {
+                check.require("directory.id", "22 characters of base64url", id -> true);
+            }
+            if (!check.has("broker.id") && check.has("cluster.id") != check.has("node.id")) {
                 String missing = check.has("cluster.id") ? "node.id" : "cluster.id";
                 check.report(missing, "it is missing beside the other id that a broker binds a folder to");
             }

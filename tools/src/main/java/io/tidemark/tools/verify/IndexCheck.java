@@ -2,7 +2,6 @@ package io.tidemark.tools.verify;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
@@ -34,7 +33,7 @@ final class IndexCheck {
         this.file = file;
         this.baseOffset = baseOffset;
         this.findings = findings;
-        byte[] bytes = Files.readAllBytes(file);
+        byte[] bytes = IndexReader.usedBytes(file, ENTRY_LENGTH);
         entries = ByteBuffer.wrap(bytes, 0, bytes.length / ENTRY_LENGTH * ENTRY_LENGTH);
         if (bytes.length % ENTRY_LENGTH != 0) {
             find(entries.limit(), "index ends within an entry: size=" + bytes.length);

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,12 +51,12 @@ final class IndexReader {
             return new SnapshotReader(file)
                     .entries().stream().map(SnapshotReader.Entry::fields).toList();
         }
-        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         if (name.endsWith(".summary")) {
-            return List.of(summary(file, bytes));
+            return List.of(summary(file, ByteBuffer.wrap(Files.readAllBytes(file))));
         }
         boolean byTime = name.endsWith(".timeindex");
         int length = byTime ? 12 : 8;
+        ByteBuffer bytes = ByteBuffer.wrap(usedBytes(file, length));
         List<Map<String, Object>> entries = new ArrayList<>();
         long before = -1;
         while (bytes.remaining() >= length) {
@@ -81,6 +82,28 @@ final class IndexReader {
                     "an index ends inside an entry: left=" + bytes.remaining(), file, bytes.position());
         }
         return entries;
+    }
+
+    /**
+     * Reads an index without the zero entries that Kafka preallocates for its active segment. An index with a summary
+     * beside it is Tidemark's, which has no padding.
+     */
+    static byte[] usedBytes(Path file, int entryLength) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        if (bytes.length % entryLength != 0 || hasSummary(file)) {
+            return bytes;
+        }
+        int end = bytes.length;
+        while (end > 0 && bytes[end - 1] == 0) {
+            end--;
+        }
+        return Arrays.copyOf(bytes, (end + entryLength - 1) / entryLength * entryLength);
+    }
+
+    /** Whether the segment that a file belongs to has a summary, which Kafka never writes. */
+    static boolean hasSummary(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return Files.exists(file.resolveSibling(name.substring(0, name.indexOf('.')) + ".summary"));
     }
 
     private static Map<String, Object> summary(Path file, ByteBuffer bytes) throws DamagedLogException {

@@ -127,6 +127,7 @@ public final class LogDump {
     }
 
     private void dump(List<Path> segments) throws IOException {
+        TransactionOutcomes transactions = new TransactionOutcomes(opener);
         Path shown = null;
         long batches = 0;
         long records = 0;
@@ -136,11 +137,12 @@ public final class LogDump {
                     out.println("file=" + batch.file());
                 }
                 shown = batch.file();
-                print(batchFields(batch));
+                boolean isAborted = transactions.isAborted(batch);
+                print(batchFields(batch, isAborted));
                 batches++;
                 records += batch.recordCount();
                 if (withRecords) {
-                    dumpRecords(batch);
+                    dumpRecords(batch, isAborted);
                 }
             }
             if (!asJson) {
@@ -175,7 +177,7 @@ public final class LogDump {
         }
     }
 
-    private Map<String, Object> batchFields(LoggedBatch batch) {
+    private Map<String, Object> batchFields(LoggedBatch batch, boolean isAborted) {
         Map<String, Object> fields = new LinkedHashMap<>();
         if (asJson) {
             fields.put("file", batch.file().toString());
@@ -196,10 +198,13 @@ public final class LogDump {
         fields.put("compression", batch.compression());
         fields.put("transactional", batch.isTransactional());
         fields.put("control", batch.isControl());
+        if (isAborted) {
+            fields.put("aborted", true);
+        }
         return fields;
     }
 
-    private void dumpRecords(LoggedBatch batch) throws IOException {
+    private void dumpRecords(LoggedBatch batch, boolean isAborted) throws IOException {
         RecordWalk walk = batch.records(opener);
         for (LoggedRecord record = walk.next(); record != null; record = walk.next()) {
             Map<String, Object> fields = new LinkedHashMap<>();
@@ -207,7 +212,10 @@ public final class LogDump {
             fields.put("timestamp", record.timestamp());
             fields.put("headers", record.headers());
             if (batch.isControl()) {
-                fields.put("marker", marker(record.key()));
+                fields.put("marker", TransactionOutcomes.marker(record.key()));
+            }
+            if (isAborted) {
+                fields.put("aborted", true);
             }
             fields.put("key", text(record.key()));
             fields.put("value", text(record.value()));
@@ -216,16 +224,6 @@ public final class LogDump {
             }
             print(fields);
         }
-    }
-
-    /** What a control record says: its key is a version and a type, each of two bytes. */
-    private static String marker(@Nullable ByteBuffer key) {
-        int type = key == null || key.remaining() < 4 ? -1 : key.getShort(key.position() + 2);
-        return switch (type) {
-            case 0 -> "abort";
-            case 1 -> "commit";
-            default -> "type " + type;
-        };
     }
 
     private static @Nullable String text(@Nullable ByteBuffer bytes) {

@@ -91,7 +91,9 @@ final class PartitionCheck {
             boolean isLast = i == segments.size() - 1;
             checkSegment(segments.get(i), isLast ? Long.MAX_VALUE : baseOffset(segments.get(i + 1)));
         }
-        epochs.finish(stop.isClean() && isWhole);
+        // Kafka checkpoints the log start offset later than the epochs, and outside the partition directory.
+        boolean isKafkas = segments.stream().noneMatch(IndexReader::hasSummary);
+        epochs.finish(stop.isClean() && isWhole, isKafkas ? endOffset : stop.logStart());
         if (snapshots != null && isWhole) {
             snapshots.finish(startOffset, endOffset);
         }
@@ -294,7 +296,8 @@ final class PartitionCheck {
     }
 
     private static String tornAdvice() {
-        return "the log was not closed and this is behind its recovery point: the next start cuts it";
+        return "the log was not closed and this is behind its recovery point: the next start cuts it"
+                + " if it is torn, and rejects the log if it has an unsupported format";
     }
 
     private void checkOrder(Path file, long base, long nextBase, LoggedBatch batch) {

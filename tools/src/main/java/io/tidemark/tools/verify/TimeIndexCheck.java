@@ -18,6 +18,7 @@ final class TimeIndexCheck {
     private final long baseOffset;
     private final Consumer<Finding> findings;
     private final ByteBuffer entries;
+    private final boolean isPreallocated;
     private int at;
     private long greatest = Long.MIN_VALUE;
 
@@ -33,7 +34,8 @@ final class TimeIndexCheck {
         this.file = file;
         this.baseOffset = baseOffset;
         this.findings = findings;
-        byte[] bytes = Files.readAllBytes(file);
+        byte[] bytes = IndexReader.usedBytes(file, ENTRY_LENGTH);
+        isPreallocated = bytes.length < Files.size(file);
         entries = ByteBuffer.wrap(bytes, 0, bytes.length / ENTRY_LENGTH * ENTRY_LENGTH);
         if (bytes.length % ENTRY_LENGTH != 0) {
             find(entries.limit(), "time index ends within an entry: size=" + bytes.length);
@@ -88,7 +90,8 @@ final class TimeIndexCheck {
             find(at, "entry lies behind the last batch: " + describe(at));
         }
         int last = entries.limit() - ENTRY_LENGTH;
-        if (greatest >= 0 && (last < 0 || timestamp(last) < greatest)) {
+        // Kafka adds the final entry when it trims the index.
+        if (!isPreallocated && greatest >= 0 && (last < 0 || timestamp(last) < greatest)) {
             find(
                     entries.limit(),
                     "the greatest timestamp has no entry: field=timestamp, last entry's="
