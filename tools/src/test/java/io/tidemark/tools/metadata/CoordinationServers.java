@@ -1,0 +1,69 @@
+package io.tidemark.tools.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.coordination.FreePorts;
+import io.tidemark.coordination.ServiceProcess;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
+
+/** A real ZooKeeper server and a real etcd server on the loopback interface. */
+final class CoordinationServers implements AutoCloseable {
+    private final int etcdPort = FreePorts.next();
+    private final ServiceProcess etcd;
+    private final Path directory;
+    private ServerCnxnFactory zooKeeper;
+
+    CoordinationServers(Path directory) throws IOException, InterruptedException {
+        this.directory = directory;
+        String client = "http://127.0.0.1:" + etcdPort;
+        String peer = "http://127.0.0.1:" + FreePorts.next();
+        etcd = new ServiceProcess(
+                List.of(
+                        "etcd",
+                        "--data-dir=" + directory.resolve("etcd"),
+                        "--listen-client-urls=" + client,
+                        "--advertise-client-urls=" + client,
+                        "--listen-peer-urls=" + peer,
+                        "--initial-advertise-peer-urls=" + peer,
+                        "--initial-cluster=default=" + peer),
+                directory.resolve("etcd.log"));
+        etcd.start();
+        zooKeeper = startZooKeeper();
+        assertTrue(etcd.awaitServing(() -> etcd.logText().contains("ready to serve client requests")), etcd::logText);
+    }
+
+    private ServerCnxnFactory startZooKeeper() throws IOException, InterruptedException {
+        Path data = Files.createTempDirectory(directory, "zookeeper");
+        ServerCnxnFactory server =
+                ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
+        server.startup(new ZooKeeperServer(data.toFile(), data.toFile(), 2000));
+        return server;
+    }
+
+    /** Replaces the ZooKeeper server with an empty one. */
+    void loseZooKeeper() throws IOException, InterruptedException {
+        zooKeeper.shutdown();
+        zooKeeper = startZooKeeper();
+    }
+
+    String zk(String path) {
+        return "zk://127.0.0.1:" + zooKeeper.getLocalPort() + path;
+    }
+
+    String etcd(String path) {
+        return "etcd://127.0.0.1:" + etcdPort + path;
+    }
+
+    @Override
+    public void close() {
+        zooKeeper.shutdown();
+        etcd.close();
+    }
+}
