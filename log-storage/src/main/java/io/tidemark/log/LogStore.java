@@ -77,7 +77,7 @@ public final class LogStore implements AutoCloseable {
         this.ledger = new StoreLedger(
                 fileSystem, directory, config.checkpointInterval().toNanos(), epochClock, nanoClock);
         this.clock = ledger.clock();
-        this.life = new StoreLife(ledger, directory, this::requireOpen);
+        this.life = new StoreLife(fileSystem, ledger, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config.writersMax());
         this.owner = new StoreOwner(logs, ledger, writers);
         this.opening = new LogOpening(fileSystem, folders, ledger, cache, new LogHost(owner, dying, reserve, clock));

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -14,18 +15,15 @@ public final class StoreLife {
     private final StoreLedger ledger;
     private final Path directory;
     private final Runnable requireOpen;
+    private final FileSystem fileSystem;
+    private volatile MetadataCheckpoint metadataCheckpoint;
 
-    /**
-     * What is kept in a folder.
-     *
-     * @param ledger of the folder
-     * @param directory the folder
-     * @param requireOpen throws when the store was closed: the folder may be somebody else's then
-     */
-    StoreLife(StoreLedger ledger, Path directory, Runnable requireOpen) {
+    StoreLife(FileSystem fileSystem, StoreLedger ledger, Path directory, Runnable requireOpen) throws IOException {
+        this.fileSystem = fileSystem;
         this.ledger = ledger;
         this.directory = directory;
         this.requireOpen = requireOpen;
+        this.metadataCheckpoint = MetadataCheckpoint.read(fileSystem, directory);
     }
 
     private StorageException failed(String what, IOException cause) {
@@ -123,6 +121,29 @@ public final class StoreLife {
             ledger.recordControllerEpoch(epoch);
         } catch (final IOException e) {
             throw failed("controller epoch cannot be recorded", e);
+        }
+    }
+
+    /** {@return the last saved checkpoint, or {@link MetadataCheckpoint#NONE}} */
+    public MetadataCheckpoint metadataCheckpoint() {
+        return metadataCheckpoint;
+    }
+
+    /**
+     * Saves a checkpoint durably, unless it is already saved.
+     *
+     * @param checkpoint confirmed by the coordination store
+     * @throws StorageException when it may not be durable
+     */
+    public synchronized void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
+        requireOpen.run();
+        if (!checkpoint.equals(metadataCheckpoint)) {
+            try {
+                checkpoint.write(fileSystem, directory);
+            } catch (final IOException e) {
+                throw failed("metadata checkpoint cannot be saved", e);
+            }
+            metadataCheckpoint = checkpoint;
         }
     }
 }

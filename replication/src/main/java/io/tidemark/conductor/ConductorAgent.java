@@ -15,6 +15,7 @@ import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.Departure;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.conductor.session.Registration;
+import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.LogEnd;
@@ -71,7 +72,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final IsrProposals proposals;
     private final ControllerDriver controller;
-    private final ProducerIds producerIds;
+    private final RollbackDetector rollbacks;
     private final Hellos hellos;
     private final LeaseHolder lease = new LeaseHolder();
     private final ConductorLog log;
@@ -101,7 +102,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.laneWatch = new LaneWatch(List.of(), 0, log);
         Reactions reactions = new Reactions();
         this.proposals = new IsrProposals(coordination, calls, view, context.random(), reactions);
-        this.producerIds = new ProducerIds(coordination, calls);
+        this.rollbacks = new RollbackDetector(brokerId, coordination, calls, context.maintenance(), reactions);
         this.controller = new ControllerDriver(
                 new ControllerDriver.Parts(brokerId, coordination, queue, view, context.controller(), context.random()),
                 reactions,
@@ -225,6 +226,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                         new BrokenReplicas(view, roles, calls, coordination, context.maintenance(), session::lose)),
                 log);
         roles.onNameTaken(state::readAgain);
+        roles.onChange(rollbacks::changed);
         state.begin(nowNs);
         parts = new ConductorParts(
                 transport,
@@ -256,6 +258,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             count += controller.tick(nowNs);
             count += current.deaths().tick(nowNs);
             count += current.state().tick(nowNs);
+            count += rollbacks.tick(current.session().registration(), nowNs);
             count += view.publish() ? 1 : 0;
         }
         count += lanes.drain();
@@ -384,7 +387,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 new RequestHost.Desk(
                         view,
                         controller,
-                        producerIds,
+                        context.random(),
                         hellos,
                         lease::isHeld,
                         this::counters,
@@ -403,6 +406,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         if (!started.isDone()
                 && current.state().isRead()
                 && areBrokersKnown
+                && rollbacks.hasWritten()
                 && current.session().registration() != null
                 && current.roles().isSettled()) {
             view.publish();
@@ -429,6 +433,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             ConductorParts current = parts();
             Replica self = registration.self();
             log.registered(registration);
+            rollbacks.changed();
             hellos.registered(self.incarnation(), registration.clusterId());
             view.cluster(registration.clusterId());
             lease.begin(registration.session(), self.incarnation());
@@ -474,12 +479,13 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             context.observer().stopping();
             endLife("the broker is closing");
             // The end of the session frees the controller's office too.
-            return parts().session().close();
+            return parts().session().close().runAfterBoth(rollbacks.flush(), () -> {});
         }
 
         @Override
         public void attemptFailed(Throwable cause) {
             log.attemptFailed(cause);
+            rollbacks.checkSoon();
         }
 
         @Override

@@ -69,12 +69,9 @@ final class ControlRequests {
         boolean admin(AdminWish wish, long waitNs, Consumer<@Nullable AdminResult> result);
 
         /**
-         * Gives out a producer id.
-         *
-         * @param receiver is given it
-         * @return false if too many wait
+         * Returns a new producer id.
          */
-        boolean nextProducerId(ProducerIds.Receiver receiver);
+        long nextProducerId();
 
         /**
          * The highest controller epoch seen.
@@ -207,29 +204,7 @@ final class ControlRequests {
             replyProducerId(connectionId, correlationId, previousId, (short) (previousEpoch + 1));
             return;
         }
-        boolean isTaken = host.nextProducerId(new ProducerIds.Receiver() {
-            @Override
-            public void given(long producerId) {
-                replyProducerId(connectionId, correlationId, producerId, (short) 0);
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-                refuseProducerId(
-                        connectionId,
-                        correlationId,
-                        ErrorCode.COORDINATION_LOST,
-                        "no producer id could be taken: brokerId=" + brokerId + ", reason=" + cause.getMessage());
-            }
-        });
-        if (!isTaken) {
-            refuseProducerId(
-                    connectionId,
-                    correlationId,
-                    ErrorCode.BACK_PRESSURE,
-                    "too many requests for a producer id wait: brokerId=" + brokerId + ", max="
-                            + ProducerIds.WAITING_MAX);
-        }
+        replyProducerId(connectionId, correlationId, host.nextProducerId(), (short) 0);
     }
 
     private void replyProducerId(long connectionId, long correlationId, long producerId, short epoch) {
@@ -239,16 +214,6 @@ final class ControlRequests {
                 .producerId(producerId)
                 .producerEpoch(epoch)
                 .message("");
-        host.reply(connectionId, writer.copy());
-    }
-
-    private void refuseProducerId(long connectionId, long correlationId, ErrorCode code, String text) {
-        writer.initProducerIdReply()
-                .correlationId(correlationId)
-                .code(code.code())
-                .producerId(-1)
-                .producerEpoch((short) -1)
-                .message(text);
         host.reply(connectionId, writer.copy());
     }
 

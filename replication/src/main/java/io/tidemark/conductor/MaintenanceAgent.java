@@ -6,6 +6,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
+import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.ReplicaMetadata;
@@ -65,6 +66,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
     private volatile Optional<String> clusterId;
     private volatile long controllerEpoch;
     private volatile long incarnation;
+    private volatile MetadataCheckpoint metadataCheckpoint;
 
     /**
      * Makes the agent.
@@ -86,6 +88,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
         this.clusterId = store.life().identity().clusterId();
         this.controllerEpoch = store.life().highestControllerEpoch();
         this.incarnation = store.life().previousIncarnation();
+        this.metadataCheckpoint = store.life().metadataCheckpoint();
     }
 
     /**
@@ -148,6 +151,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
     public void checkpoint() {
         note(() -> {
             store.life().recordControllerEpoch(controllerEpoch);
+            store.life().saveMetadataCheckpoint(metadataCheckpoint);
             if (gauges.values().stream().anyMatch(gauge -> gauge.highWatermark() >= 0)) {
                 store.checkpointHighWatermarks(this::highWatermarks);
             }
@@ -338,6 +342,17 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
                 note(() -> store.life().recordControllerEpoch(epoch));
             }
         });
+    }
+
+    @Override
+    public MetadataCheckpoint metadataCheckpoint() {
+        return metadataCheckpoint;
+    }
+
+    @Override
+    public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
+        metadataCheckpoint = checkpoint;
+        commands.execute(() -> note(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint)));
     }
 
     private <T extends @Nullable Object> CompletionStage<T> run(Supplier<T> action) {

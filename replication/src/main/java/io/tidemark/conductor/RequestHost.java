@@ -19,10 +19,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Joins forwarded requests with the parts that answer them. Owned by the conductor. */
 final class RequestHost implements ControlRequests.Host {
+    /** Far above the ids that the first release counted up from 0. */
+    private static final long PRODUCER_ID_MIN = 1L << 61;
+
     private final Desk desk;
     private final Lanes lanes;
     private final BrokerFolder folder;
@@ -45,7 +49,7 @@ final class RequestHost implements ControlRequests.Host {
      *
      * @param view the known cluster
      * @param controller the office, if this broker has it
-     * @param producerIds gives out ids
+     * @param random the source of producer ids
      * @param hellos knows the incarnation
      * @param isRegistered whether the incarnation is alive
      * @param counters what the broker has counted
@@ -56,7 +60,7 @@ final class RequestHost implements ControlRequests.Host {
     record Desk(
             ClusterView view,
             ControllerDriver controller,
-            ProducerIds producerIds,
+            RandomGenerator random,
             Hellos hellos,
             BooleanSupplier isRegistered,
             Supplier<Map<String, Long>> counters,
@@ -87,9 +91,10 @@ final class RequestHost implements ControlRequests.Host {
         return desk.controller().admin(wish, waitNs, result);
     }
 
+    /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would pass as duplicates. */
     @Override
-    public boolean nextProducerId(ProducerIds.Receiver receiver) {
-        return desk.producerIds().next(receiver);
+    public long nextProducerId() {
+        return PRODUCER_ID_MIN + desk.random().nextLong(PRODUCER_ID_MIN);
     }
 
     @Override

@@ -118,6 +118,7 @@ final class RoleDriver {
     private final Set<PartitionId> broken = new LinkedHashSet<>();
 
     private Runnable onNameTaken = () -> {};
+    private Runnable onChange = () -> {};
     private Replica self = Replica.NONE;
     private int opening;
 
@@ -154,6 +155,11 @@ final class RoleDriver {
      */
     void onNameTaken(Runnable action) {
         onNameTaken = action;
+    }
+
+    /** Sets what runs when the state or the topic of one of this broker's replicas changes. */
+    void onChange(Runnable action) {
+        onChange = action;
     }
 
     /**
@@ -193,6 +199,9 @@ final class RoleDriver {
             }
             slot = new Slot(record);
             slots.put(record.id(), slot);
+            onChange.run();
+        } else if (record.state().isNewerThan(slot.record.state())) {
+            onChange.run();
         }
         slot.record = record;
         if (self.isNone()) {
@@ -220,7 +229,11 @@ final class RoleDriver {
             return;
         }
         for (Slot slot : slots.values()) {
-            if (slot.handle != null && slot.record.id().topicId().equals(topic.topicId())) {
+            if (!slot.record.id().topicId().equals(topic.topicId())) {
+                continue;
+            }
+            onChange.run();
+            if (slot.handle != null) {
                 logs.configure(slot.topicPartition(), topic.config());
                 save(slot);
             }
@@ -410,6 +423,7 @@ final class RoleDriver {
     }
 
     private void doom(Slot slot) {
+        onChange.run();
         slots.remove(slot.record.id());
         broken.remove(slot.record.id());
         waiting.remove(slot.topicPartition(), slot);

@@ -17,6 +17,9 @@ public final class MetadataKeys {
     public static final Key BROKER_IDS = Key.of("/brokers/ids");
     /** Directory of the last incarnation of every broker that ever registered. */
     public static final Key BROKER_INCARNATIONS = Key.of("/brokers/incarnations");
+
+    /** Holds a counter per broker that reveals a rollback of the store. */
+    public static final Key BROKER_CHECKPOINTS = Key.of("/brokers/checkpoints");
     /** Directory of all topics. */
     public static final Key TOPICS = Key.of("/brokers/topics");
     /** Directory of what is known of deleted topics, by their ids. */
@@ -33,7 +36,7 @@ public final class MetadataKeys {
     public static final Key REASSIGN_PARTITIONS = ADMIN.child("reassign_partitions");
     /** Elections of preferred leaders that a person asks for; deleted once they are done. */
     public static final Key PREFERRED_REPLICA_ELECTION = ADMIN.child("preferred_replica_election");
-    /** The next free block of producer ids. */
+    /** The next producer id for brokers of the first release. Later brokers draw random ids. */
     public static final Key PRODUCER_IDS = Key.of("/producer_ids");
 
     private static final String TOPIC = "topic";
@@ -60,6 +63,11 @@ public final class MetadataKeys {
      */
     public static Key brokerIncarnation(int broker) {
         return BROKER_INCARNATIONS.child(Integer.toString(broker));
+    }
+
+    /** The sequence number of a broker's last metadata checkpoint. */
+    public static Key brokerCheckpoint(int broker) {
+        return BROKER_CHECKPOINTS.child(Integer.toString(broker));
     }
 
     /**

@@ -26,6 +26,7 @@ public final class PartitionFollower {
     private long logStartOffset;
     private long logEndOffset;
     private long highWatermark;
+    private RecordLoss loss = RecordLoss.NONE;
 
     /**
      * Makes a follower that follows nobody yet.
@@ -54,6 +55,7 @@ public final class PartitionFollower {
         }
         checkLog(newLogStartOffset, newLogEndOffset);
         leaderEpoch = state.leaderEpoch();
+        loss = state.loss();
         logStartOffset = newLogStartOffset;
         logEndOffset = newLogEndOffset;
         highWatermark = clamp(localHighWatermark);
@@ -127,6 +129,23 @@ public final class PartitionFollower {
         EpochEnd own = local.endOffsetForEpoch(divergingEpoch);
         long common = Math.min(divergingEndOffset, own.endOffset());
         return Math.max(logStartOffset, Math.min(common, logEndOffset));
+    }
+
+    /**
+     * Whether following this DIVERGED reply would discard committed records that no declared loss covers. That means
+     * that the leader was elected from outdated metadata.
+     */
+    public boolean wouldLoseCommitted(int divergingEpoch, long divergingEndOffset, EpochHistory local) {
+        if (truncationFor(divergingEpoch, divergingEndOffset, local) >= highWatermark) {
+            return false;
+        }
+        if (divergingEpoch == EpochHistory.NO_EPOCH && divergingEndOffset >= highWatermark) {
+            // The offset is the leader's log start: retention has deleted these records there.
+            return false;
+        }
+        // A loss covers only the records of earlier epochs.
+        return loss.leaderEpoch() <= 0
+                || local.endOffsetForEpoch(loss.leaderEpoch() - 1).endOffset() < highWatermark;
     }
 
     /**

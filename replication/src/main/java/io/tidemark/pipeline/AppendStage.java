@@ -15,6 +15,7 @@ import io.tidemark.partition.PartitionFollower;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
+import io.tidemark.partition.StoreRollback;
 import io.tidemark.wire.ErrorCode;
 import java.util.HashSet;
 import java.util.Set;
@@ -338,6 +339,11 @@ final class AppendStage {
         }
         long target =
                 follower.truncationFor(event.divergingEpoch, event.divergingEndOffset, new LogEpochs(partition.log));
+        if (follower.wouldLoseCommitted(event.divergingEpoch, event.divergingEndOffset, new LogEpochs(partition.log))) {
+            faults.truncationRejected(partition, target);
+            event.fail(ErrorCode.DIVERGED, null);
+            return;
+        }
         faults.touch(partition);
         try {
             if (target < partition.log.logEndOffset()) {
@@ -427,6 +433,10 @@ final class AppendStage {
         partition.appendState = state;
         partition.appendRole = role;
         if (event.roleChanged && role == PartitionRole.LEADER) {
+            if (state.leaderEpoch() < partition.log.latestEpoch()) {
+                throw new IllegalStateException(StoreRollback.message("partition=" + partition.log.partition()
+                        + ", leaderEpoch=" + state.leaderEpoch() + ", logEpoch=" + partition.log.latestEpoch()));
+            }
             LaneCounters.add(counters.leaderEpochs(), 1);
             try {
                 partition.log.startEpoch(state.leaderEpoch());

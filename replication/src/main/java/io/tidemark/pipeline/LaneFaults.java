@@ -4,6 +4,7 @@ import io.tidemark.fetch.PartitionFaults;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,6 +100,22 @@ final class LaneFaults implements PartitionFaults {
      */
     boolean hasTouched() {
         return !touched.isEmpty();
+    }
+
+    /** Reports, once per leader epoch, that a follower keeps committed records that its leader lacks. */
+    void truncationRejected(LanePartition partition, long target) {
+        if (partition.truncationRejectedIn != partition.leaderEpoch()) {
+            partition.truncationRejectedIn = partition.leaderEpoch();
+            LOG.error(
+                    "replica keeps its log and stops replicating, because its leader lacks committed records and no"
+                            + " loss is declared: partition={}, leaderEpoch={}, divergesAt={}, highWatermark={}; the"
+                            + " coordination store or the leader's data directory has gone back in time; {}",
+                    partition.log.partition(),
+                    partition.leaderEpoch(),
+                    target,
+                    partition.highWatermark,
+                    StoreRollback.REPAIR);
+        }
     }
 
     /** Ends the batch of work. */

@@ -76,6 +76,9 @@ final class LanePartition {
     /** How often damaged bytes were found that no other replica has. */
     int damagedReads;
 
+    /** The last leader epoch for which a rejected truncation was logged. */
+    int truncationRejectedIn = -1;
+
     /** Whether the log's memory was used in this batch of work. */
     boolean touched;
 

@@ -63,8 +63,6 @@ class ControlRequestsTest implements ControlRequests.Host {
     private final List<UUID> receivedDeletions = new ArrayList<>();
     private @Nullable AdminResult result;
     private boolean isController = true;
-    private boolean givesIds = true;
-    private @Nullable Throwable idFailure;
     private final Map<Replica, Consumer<Boolean>> asked = new HashMap<>();
     private @Nullable LogEnd logEnd;
     private long epoch = 5;
@@ -159,19 +157,6 @@ class ControlRequestsTest implements ControlRequests.Host {
         InitProducerIdReplyDecoder last = initProducerId(77, (short) (Short.MAX_VALUE - 1));
         assertEquals(900, last.producerId());
         assertEquals(0, last.producerEpoch());
-    }
-
-    @Test
-    void shouldSayThatThereIsNoProducerIdNow() {
-        idFailure = new IllegalStateException("no quorum");
-        InitProducerIdReplyDecoder failed = initProducerId(-1, (short) -1);
-        assertEquals(ErrorCode.COORDINATION_LOST, ErrorCode.of(failed.code()));
-        assertEquals("no producer id could be taken: brokerId=1, reason=no quorum", failed.message());
-
-        givesIds = false;
-        InitProducerIdReplyDecoder refused = initProducerId(-1, (short) -1);
-        assertEquals(ErrorCode.BACK_PRESSURE, ErrorCode.of(refused.code()));
-        assertEquals("too many requests for a producer id wait: brokerId=1, max=1024", refused.message());
     }
 
     // I-16, CP-01: a message of an older controller changes nothing.
@@ -422,13 +407,8 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
-    public boolean nextProducerId(ProducerIds.Receiver receiver) {
-        if (givesIds && idFailure == null) {
-            receiver.given(900);
-        } else if (givesIds && idFailure != null) {
-            receiver.failed(idFailure);
-        }
-        return givesIds;
+    public long nextProducerId() {
+        return 900;
     }
 
     @Override

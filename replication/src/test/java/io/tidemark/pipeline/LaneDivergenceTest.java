@@ -30,6 +30,12 @@ class LaneDivergenceTest extends LaneFixture {
         return id;
     }
 
+    /** A leader that is alone in the ISR commits what it appends, so only a declared loss removes its tail. */
+    private void electUnclean(PartitionId pid, int leader) {
+        cluster.publish(
+                pid, cluster.state(pid).withUncleanLeader(cluster.node(leader).self()));
+    }
+
     private void assertSameLog(PartitionId pid, long end, int... brokers) {
         byte[] expected = LaneCluster.bytesOf(cluster.node(brokers[0]).log(pid), end);
         for (int broker : brokers) {
@@ -89,7 +95,7 @@ class LaneDivergenceTest extends LaneFixture {
         cluster.run();
         LaneClient b = connect(2);
         produce(b, pid, ALL, "ruled-by-b");
-        cluster.elect(pid, 1, 1, 2);
+        electUnclean(pid, 1);
         cluster.advanceMs(1000);
         assertSameLog(pid, 2, 1, 2, 3);
         assertEquals(1L, cluster.node(3).counters.snapshot().get("log.truncations"));
@@ -116,8 +122,7 @@ class LaneDivergenceTest extends LaneFixture {
             least[0] = Math.min(least[0], cluster.node(2).log(pid).logEndOffset());
             return sent;
         });
-        PartitionState back = strayed.withLeader(
-                cluster.node(1).self(), List.of(cluster.node(1).self()), List.of());
+        PartitionState back = strayed.withUncleanLeader(cluster.node(1).self());
         cluster.publish(pid, back);
         cluster.advanceMs(200);
         assertEquals(5, least[0]);
@@ -208,8 +213,7 @@ class LaneDivergenceTest extends LaneFixture {
         LaneClient other = connect(2);
         produce(other, pid, LEADER, "tail");
         assertEquals(2, cluster.node(2).log(pid).logEndOffset());
-        PartitionState back = strayed.withLeader(
-                cluster.node(1).self(), List.of(cluster.node(1).self()), List.of());
+        PartitionState back = strayed.withUncleanLeader(cluster.node(1).self());
         cluster.publish(pid, back);
         cluster.advanceMs(200);
         assertSameLog(pid, 1, 1, 2);
@@ -385,7 +389,7 @@ class LaneDivergenceTest extends LaneFixture {
             return sent;
         });
 
-        cluster.elect(pid, 1, 1);
+        electUnclean(pid, 1);
         cluster.advanceMs(1000);
 
         assertSameLog(pid, 11, 1, 2);
@@ -411,7 +415,7 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(new EpochEnd(0, 1), cluster.node(1).log(pid).endOffsetForEpoch(1));
         assertEquals(new EpochEnd(Log.NO_EPOCH, 0), cluster.node(1).log(pid).endOffsetForEpoch(-1));
 
-        cluster.elect(pid, 1, 1, 2);
+        electUnclean(pid, 1);
         cluster.advanceMs(1000);
 
         assertSameLog(pid, 1, 1, 2, 3);
@@ -472,5 +476,31 @@ class LaneDivergenceTest extends LaneFixture {
         cluster.advanceMs(1000);
         assertSameLog(pid, 5, 1, 2, 3);
         assertEquals(0L, cluster.node(3).counters.snapshot().get("log.truncations"));
+    }
+
+    // A restored store still lists node 3 in the ISR.
+    @Test
+    void shouldTruncateCommittedRecordsOnlyAfterADeclaredLoss() {
+        PartitionId pid = cluster.create(0, 1, 1, 2, 3);
+        cluster.advanceMs(1000);
+        LaneClient client = connect(1);
+        produce(client, pid, ALL, "common");
+        cluster.node(3).stop();
+        cluster.elect(pid, 1, 1, 2);
+        cluster.advanceMs(1000);
+        assertEquals(
+                ErrorCode.NONE,
+                client.reply(produce(client, pid, ALL, "committed")).code());
+        cluster.advanceMs(1000);
+        cluster.node(3).start();
+        cluster.publishBrokers();
+
+        cluster.elect(pid, 3, 3);
+        cluster.advanceMs(3000);
+        assertSameLog(pid, 2, 1, 2);
+
+        electUnclean(pid, 3);
+        cluster.advanceMs(3000);
+        assertSameLog(pid, 1, 1, 2, 3);
     }
 }

@@ -26,6 +26,9 @@ final class FailureRules {
     /** Logs that failed, and were judged, with the ends that they had then. */
     private final IdentityHashMap<Log, Long> failed = new IdentityHashMap<>();
 
+    /** While set, brokers are expected to stop. */
+    boolean isStoreRolledBack;
+
     FailureRules(SimCluster cluster) {
         this.cluster = cluster;
     }
@@ -44,6 +47,9 @@ final class FailureRules {
         SimBroker.Life life = broker.life();
         if (life == null || broker.disk().hasCrashed()) {
             return;
+        }
+        if (life.coordination.writesToBackup() > 0) {
+            throw new SimViolation("C-09", "a broker wrote to a store older than its disk: broker=" + broker.id);
         }
         List<Path> failures = life.newFailures();
         for (LaneAgent lane : life.broker.lanes()) {
@@ -66,7 +72,7 @@ final class FailureRules {
         if (life.broker.hasConductorFailed() && !gaveUp.containsKey(broker.id)) {
             note(broker, "its conductor gave up");
             // It says why in its log only. By itself it refuses a folder that takes no new life.
-            if (!broker.hasDiskFailed()) {
+            if (!broker.hasDiskFailed() && !life.coordination.isRolledBack() && !isStoreRolledBack) {
                 throw new SimViolation("R-02", "a conductor gave up, and no disk had failed: broker=" + broker.id);
             }
         }

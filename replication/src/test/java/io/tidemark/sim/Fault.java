@@ -144,7 +144,9 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         /** F36: the monotonic clock of a machine goes much faster or slower than sessions allow for. */
         CLOCK_RATE(Family.PROCESS),
         /** F45: sessions live longer than their time, as when the service has a new leader. */
-        KEEP_SESSIONS(Family.COORDINATION);
+        KEEP_SESSIONS(Family.COORDINATION),
+        /** F49: the process restarts and finds an earlier revision of the store. Drawn only by plans that name it. */
+        ROLL_BACK_STORE(Family.FOLDER);
 
         private final Family family;
 
@@ -174,12 +176,12 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
 
         /** Whether it came after the seeds that tests name, which must not have it. */
         boolean isLate() {
-            return compareTo(LONG_PAUSE) >= 0 && !isNewest();
+            return compareTo(LONG_PAUSE) >= 0 && compareTo(FOREIGN_FOLDER) < 0;
         }
 
         /** Whether it came after those. */
         boolean isNewest() {
-            return compareTo(FOREIGN_FOLDER) >= 0;
+            return compareTo(FOREIGN_FOLDER) >= 0 && this != ROLL_BACK_STORE;
         }
     }
 

@@ -27,6 +27,11 @@ final class FolderFaults implements FaultFamily {
             case CHANGE_ADDRESS -> changeAddress(fault);
             case DAMAGE_FILES -> damageFiles(fault, broker);
             case EMPTY_DISK -> replace(fault, broker, null);
+            case ROLL_BACK_STORE -> {
+                StoreBackup backup = StoreBackup.of(cluster);
+                nemesis.later(fault.durationNs(), () -> startOn(backup, broker));
+                yield true;
+            }
             case FOREIGN_FOLDER -> {
                 processes.kill(broker);
                 broker.refuseAs(fault.other());
@@ -96,5 +101,27 @@ final class FolderFaults implements FaultFamily {
         }
         processes.restartLater(broker, fault.durationNs());
         return true;
+    }
+
+    /** Once the broker's disk is ahead of the backup, restarts it on the backup, and later on the current store. */
+    private void startOn(StoreBackup backup, SimBroker broker) {
+        SimBroker.Life before = broker.life();
+        if (before == null
+                || before.broker.store().life().metadataCheckpoint().sequence() <= backup.checkpointOf(broker)) {
+            nemesis.later(AGE_NS, () -> startOn(backup, broker));
+            return;
+        }
+        processes.kill(broker);
+        processes.startWhenFree(broker);
+        SimBroker.Life life = broker.life();
+        if (life != null) {
+            life.coordination.rollBackTo(backup.entries());
+            cluster.world().scheduler().after(AGE_NS, () -> {
+                if (broker.life() == life) {
+                    processes.kill(broker);
+                    processes.startWhenFree(broker);
+                }
+            });
+        }
     }
 }

@@ -18,6 +18,7 @@ public final class MutantRun {
             SimOutageStoryTest.class,
             SimControlStoryTest.class,
             SimDamageStoryTest.class,
+            SimRestoreStoryTest.class,
             SimStallStoryTest.class);
 
     private MutantRun() {}

@@ -202,6 +202,9 @@ final class Oracle implements SimBroker.Listener {
     }
 
     private void put(Entry entry) {
+        if (failures.isStoreRolledBack && !entry.key().path().startsWith("/brokers/ids/")) {
+            return;
+        }
         String path = entry.key().path();
         if (path.startsWith("/brokers/ids/")) {
             int broker = Integer.parseInt(path.substring("/brokers/ids/".length()));
@@ -242,7 +245,7 @@ final class Oracle implements SimBroker.Listener {
             int broker = Integer.parseInt(path.substring("/brokers/ids/".length()));
             registered.remove(broker);
             trace("registration of " + broker + " is gone");
-        } else {
+        } else if (!failures.isStoreRolledBack) {
             admin.gone(path);
         }
     }

@@ -19,12 +19,14 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A process's client of the coordination service, with a way to it that takes time: requests come late, and may come
@@ -46,6 +48,8 @@ final class SimCoordination implements Coordination {
     private boolean holdsAnswers;
     private int answersToLose;
     private int requests;
+    private int writesToBackup;
+    private @Nullable Map<Key, Entry> backup;
 
     SimCoordination(SimProcess process, LocalStore store) {
         this.process = process;
@@ -148,6 +152,20 @@ final class SimCoordination implements Coordination {
         return result;
     }
 
+    /** From now on single keys are read from a backup, which the process must reject without writing anything. */
+    void rollBackTo(Map<Key, Entry> entries) {
+        backup = entries;
+    }
+
+    boolean isRolledBack() {
+        return backup != null;
+    }
+
+    /** The writes that were attempted after {@link #rollBackTo}. */
+    int writesToBackup() {
+        return writesToBackup;
+    }
+
     private long delayNs() {
         long usual = world.knobs().coordinationNs();
         long delayNs = usual / 2 + world.random().nextLong(usual);
@@ -193,6 +211,10 @@ final class SimCoordination implements Coordination {
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
+        Map<Key, Entry> old = backup;
+        if (old != null) {
+            return request(() -> inner.get(key, mode)).thenApply(current -> Optional.ofNullable(old.get(key)));
+        }
         return holdsReads ? holdRead(() -> get(key, mode)) : request(() -> inner.get(key, mode));
     }
 
@@ -203,6 +225,14 @@ final class SimCoordination implements Coordination {
 
     @Override
     public CompletionStage<TxnResult> commit(Txn txn) {
+        if (isRolledBack()) {
+            writesToBackup++;
+            return new CompletableFuture<>();
+        }
+        if (txn.ops().stream().allMatch(op -> op.key().path().startsWith("/brokers/checkpoints/"))) {
+            // Scenarios hold and count other writes. The store's own faults still apply.
+            return request(() -> inner.commit(txn));
+        }
         return carry(process.isOfLaterVersion ? LaterValues.of(txn) : txn);
     }
 

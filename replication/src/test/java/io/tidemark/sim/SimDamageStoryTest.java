@@ -18,6 +18,7 @@ class SimDamageStoryTest {
         try (SimStory story = new SimStory(3, 3, 2)) {
             SimBroker leader = story.leader();
             story.commit(30);
+            story.await("all is read", () -> story.client.positionOf(0) == 30);
             story.damage(leader, 10);
             assertTrue(story.client.seekBack(0, 10));
             story.awaitOtherLeader(leader);

@@ -144,7 +144,7 @@ class SimEpochStoryTest {
             story.appendAtLeader();
             story.await("B has the tail", () -> story.log(b).end() == 3);
             story.kill(a);
-            story.awaitLeader(b);
+            story.stepUntil("B leads", () -> story.log(b).role.equals("LEADER"));
             story.cut(b, c);
             story.appendAtLeader();
             story.kill(b);

@@ -1,5 +1,6 @@
 package io.tidemark.conductor.session;
 
+import io.tidemark.log.MetadataCheckpoint;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -62,4 +63,10 @@ public interface BrokerFolder {
      * @param epoch the epoch
      */
     void controllerEpochSeen(long epoch);
+
+    /** The latest checkpoint, which may not be on disk yet. */
+    MetadataCheckpoint metadataCheckpoint();
+
+    /** Saves a checkpoint in the background. */
+    void saveMetadataCheckpoint(MetadataCheckpoint checkpoint);
 }

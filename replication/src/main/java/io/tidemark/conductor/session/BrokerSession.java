@@ -12,11 +12,13 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.SessionExpiredException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
+import io.tidemark.partition.StoreRollback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -343,15 +345,22 @@ public final class BrokerSession {
             Optional<Entry> clusterId,
             Optional<Entry> broker,
             Optional<Entry> incarnation,
-            Optional<Entry> controllerEpoch) {}
+            Optional<Entry> controllerEpoch,
+            Optional<Entry> checkpoint,
+            long knownEpoch,
+            MetadataCheckpoint knownCheckpoint) {}
 
     private void read(int current, Session with) {
+        // Taken before the reads: a value that the broker learns later may be newer than their results.
+        long knownEpoch = folder.controllerEpoch();
+        MetadataCheckpoint knownCheckpoint = folder.metadataCheckpoint();
         List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
         for (Key key : List.of(
                 MetadataKeys.CLUSTER_ID,
                 MetadataKeys.brokerId(profile.brokerId()),
                 MetadataKeys.brokerIncarnation(profile.brokerId()),
-                MetadataKeys.CONTROLLER_EPOCH)) {
+                MetadataKeys.CONTROLLER_EPOCH,
+                MetadataKeys.brokerCheckpoint(profile.brokerId()))) {
             reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
         }
         CompletionStage<Found> all = CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
@@ -359,7 +368,10 @@ public final class BrokerSession {
                         reads.get(0).join(),
                         reads.get(1).join(),
                         reads.get(2).join(),
-                        reads.get(3).join()));
+                        reads.get(3).join(),
+                        reads.get(4).join(),
+                        knownEpoch,
+                        knownCheckpoint));
         calls.then(
                 all,
                 found -> {
@@ -371,6 +383,14 @@ public final class BrokerSession {
     }
 
     private void decide(int current, Session with, Found found) {
+        if (found.clusterId().isEmpty() && folder.clusterId().isPresent()) {
+            refuse("data folder belongs to another cluster, or the coordination store has lost its metadata:"
+                    + " dataDirectory=" + profile.dataDirectory() + ", folderClusterId="
+                    + folder.clusterId().get()
+                    + ", storeClusterId=none; check the coordination URI and its path; if the store was lost, "
+                    + StoreRollback.REPAIR);
+            return;
+        }
         if (found.clusterId().isEmpty()) {
             createCluster(current, with);
             return;
@@ -412,13 +432,17 @@ public final class BrokerSession {
         long epoch = found.controllerEpoch()
                 .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
                 .orElse(0L);
-        if (epoch < folder.controllerEpoch()) {
-            return "the coordination service has gone back in time: key=" + MetadataKeys.CONTROLLER_EPOCH
-                    + ", storeEpoch=" + epoch + ", folderEpoch=" + folder.controllerEpoch() + ", dataDirectory="
-                    + profile.dataDirectory() + "; it was restored from an old backup or is another store; bring the"
-                    + " right one back";
+        if (epoch < found.knownEpoch()) {
+            return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
+                    + ", folderEpoch=" + found.knownEpoch() + ", dataDirectory=" + profile.dataDirectory());
         }
-        return null;
+        MetadataCheckpoint saved = found.knownCheckpoint();
+        int id = profile.brokerId();
+        // A rebuilt store has no checkpoints. Nor does a backup from before the first one, whose incarnation is lower.
+        return found.checkpoint().isPresent()
+                ? RollbackDetector.compare(MetadataKeys.brokerCheckpoint(id), found.checkpoint(), saved.sequence())
+                : RollbackDetector.compare(
+                        MetadataKeys.brokerIncarnation(id), found.incarnation(), saved.incarnation());
     }
 
     private void createCluster(int current, Session with) {

@@ -14,6 +14,7 @@ import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
+import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
@@ -233,6 +234,29 @@ class BrokerSessionTest {
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
     }
 
+    @Test
+    void shouldNotCreateAClusterForABoundDirectory() {
+        Subject subject = new Subject(1, "folder-1");
+        subject.folder.cluster = Optional.of("c1");
+
+        cluster.await("refused", () -> subject.refused != null);
+
+        assertTrue(String.valueOf(subject.refused).contains("tidemark metadata rebuild"), subject.refused);
+        assertTrue(cluster.entry(MetadataKeys.CLUSTER_ID).isEmpty());
+    }
+
+    @Test
+    void shouldRejectABackupFromBeforeTheFirstCheckpoint() {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        cluster.put(MetadataKeys.brokerIncarnation(1), "3");
+        Subject subject = new Subject(1, "folder-1");
+        subject.folder.checkpoint = new MetadataCheckpoint(4, 1);
+
+        cluster.await("refused", () -> subject.refused != null);
+
+        assertTrue(String.valueOf(subject.refused).contains("stored=3, expected=4"), subject.refused);
+    }
+
     // CO-07: coordination is away when the broker starts.
     @Test
     void shouldGoOnTryingWhenCoordinationCannotBeReached() {
@@ -379,6 +403,16 @@ class BrokerSessionTest {
         /** The folder; what a test wants to happen first does when a life begins. */
         private BrokerFolder watchedFolder() {
             return new BrokerFolder() {
+                @Override
+                public MetadataCheckpoint metadataCheckpoint() {
+                    return folder.metadataCheckpoint();
+                }
+
+                @Override
+                public void saveMetadataCheckpoint(MetadataCheckpoint next) {
+                    folder.saveMetadataCheckpoint(next);
+                }
+
                 @Override
                 public Optional<String> clusterId() {
                     return folder.clusterId();

@@ -1,5 +1,6 @@
 package io.tidemark.conductor.session;
 
+import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class FakeFolder implements BrokerFolder {
     Optional<String> cluster = Optional.empty();
     long epoch = -1;
+    MetadataCheckpoint checkpoint = MetadataCheckpoint.NONE;
     long incarnation = -1;
     long intactSince = -1;
 
@@ -57,5 +59,15 @@ final class FakeFolder implements BrokerFolder {
     @Override
     public void controllerEpochSeen(long newEpoch) {
         epoch = Math.max(epoch, newEpoch);
+    }
+
+    @Override
+    public MetadataCheckpoint metadataCheckpoint() {
+        return checkpoint;
+    }
+
+    @Override
+    public void saveMetadataCheckpoint(MetadataCheckpoint next) {
+        checkpoint = next;
     }
 }

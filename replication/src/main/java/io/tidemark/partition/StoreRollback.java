@@ -1,0 +1,16 @@
+package io.tidemark.partition;
+
+/** The wording shared by all errors about metadata that is older than a broker's data. */
+public final class StoreRollback {
+    /** What the operator has to do. */
+    public static final String REPAIR = "stop all brokers and run `tidemark metadata rebuild`";
+
+    private StoreRollback() {}
+
+    /** Returns the error message for evidence given as name=value pairs. */
+    public static String message(String evidence) {
+        return "the coordination service has gone back in time: " + evidence
+                + "; it was restored from an old backup or is another store; bring back the current store, or "
+                + REPAIR;
+    }
+}

@@ -1,0 +1,199 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerStartException;
+import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
+import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Ports;
+import io.tidemark.tools.system.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Real coordination servers are restarted from an earlier copy of their data directory. */
+@Timeout(300)
+class RestoredStoreTest {
+    private static final Duration WAIT = Duration.ofSeconds(90);
+
+    @TempDir
+    Path root = Path.of("");
+
+    private final List<ChildProcess> servers = new ArrayList<>();
+    private final List<Broker> brokers = new ArrayList<>();
+    private final String etcdAddress = "127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
+    private final String etcdPeer = "http://127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
+    private String uri = "";
+
+    @AfterEach
+    void stop() {
+        brokers.forEach(Broker::abort);
+        stopServers();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"zk", "etcd"})
+    void shouldKeepRecordsThatAReplicaInTheRestoredIsrLacks(String backEnd) throws IOException {
+        serve(backEnd, "live");
+        Broker complete = start(1);
+        Broker stale = start(2);
+        createTopic(complete, "t", 1, 2);
+        assertEquals(0, send(complete, "before"));
+        backUp();
+        stale.abort();
+        assertEquals(1, send(complete, "after"));
+        complete.close();
+        serve(backEnd, "backup");
+
+        // It saw nothing after the backup, so it starts.
+        Broker unaware = start(2);
+        assertNamesTheRepair(String.valueOf(
+                assertThrows(BrokerStartException.class, () -> start(1)).getMessage()));
+        unaware.close();
+        // REBUILD
+    }
+
+    @Test
+    void shouldStopARunningBroker() throws IOException {
+        serve("etcd", "live");
+        Broker broker = start(1);
+        backUp();
+        Path checkpoint = root.resolve("b1/tidemark.metadata-checkpoint");
+        createTopic(broker, "t", 1);
+        Machine.await("a second checkpoint", WAIT, () -> isPastFirst(checkpoint), () -> "");
+
+        serve("etcd", "backup");
+
+        Machine.await(
+                "the failure",
+                WAIT,
+                () -> broker.state().cause().isPresent(),
+                () -> broker.state().toString());
+        assertNamesTheRepair(broker.state().reason());
+    }
+
+    @Test
+    void shouldNotReuseProducerIds() throws IOException {
+        uri = "local:" + root.resolve("live");
+        try (Broker broker = start(1)) {
+            createTopic(broker, "t", 1);
+            Machine.await(
+                    "a second checkpoint",
+                    WAIT,
+                    () -> isPastFirst(root.resolve("b1/tidemark.metadata-checkpoint")),
+                    () -> "");
+            backUp();
+            assertEquals(0, send(broker, "old"));
+        }
+        // Without the file the restore goes undetected, as with a directory of the first release.
+        Files.delete(root.resolve("b1/tidemark.metadata-checkpoint"));
+        uri = "local:" + root.resolve("backup");
+
+        assertEquals(1, send(start(1), "new"));
+    }
+
+    private static boolean isPastFirst(Path checkpoint) {
+        try {
+            return !Files.readAllLines(checkpoint).contains("sequence=1");
+        } catch (IOException notYet) {
+            return false;
+        }
+    }
+
+    private static void assertNamesTheRepair(String message) {
+        assertTrue(message.contains("back in time") && message.contains("tidemark metadata rebuild"), message);
+    }
+
+    private Broker start(int id) {
+        Broker broker = Broker.start(BrokerConfig.builder()
+                .brokerId(id)
+                .port(0)
+                .minIsr(1)
+                .segmentBytes(4 << 20)
+                .sessionTtl(Duration.ofSeconds(4))
+                .startTimeout(WAIT)
+                .dataDirectory(root.resolve("b" + id))
+                .coordination(uri)
+                .build());
+        brokers.add(broker);
+        return broker;
+    }
+
+    private static void createTopic(Broker broker, String name, Integer... replicas) {
+        try (Client client = Client.connect(broker.address())) {
+            client.admin()
+                    .createTopic(NewTopic.builder(name)
+                            .assignment(List.of(List.of(replicas)))
+                            .build());
+        }
+    }
+
+    private static long send(Broker broker, String value) {
+        try (Client client = Client.connect(broker.address());
+                var producer = client.producer()) {
+            return producer.send("t", null, value.getBytes(UTF_8)).join().offset();
+        }
+    }
+
+    private void backUp() throws IOException {
+        Path live = root.resolve("live");
+        try (var files = Files.walk(live)) {
+            for (Path file : files.sorted()
+                    .filter(each -> !each.toString().endsWith(".tmp"))
+                    .toList()) {
+                Files.copy(file, root.resolve("backup").resolve(live.relativize(file)));
+            }
+        }
+    }
+
+    private void stopServers() {
+        servers.forEach(ChildProcess::kill);
+        servers.forEach(server -> assertTrue(server.awaitEnd(WAIT)));
+        servers.clear();
+    }
+
+    private void serve(String backEnd, String directory) {
+        stopServers();
+        String data = root.resolve(directory).toString();
+        Path log = root.resolve(directory + ".log");
+        if (backEnd.equals("zk")) {
+            servers.add(ChildProcess.start(new ChildProcess.Command(
+                    "zookeeper",
+                    Tidemark.class,
+                    List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.preAllocSize=64"),
+                    List.of("zookeeper", "--data", data),
+                    log)));
+            uri = "zk://" + servers.get(0).awaitLine(ZooKeeperCommand.READY, WAIT) + "/tidemark";
+        } else {
+            List<String> line = List.of(
+                    Programs.find("etcd").orElseThrow().toString(),
+                    "--data-dir=" + data,
+                    "--listen-client-urls=http://" + etcdAddress,
+                    "--advertise-client-urls=http://" + etcdAddress,
+                    "--listen-peer-urls=" + etcdPeer,
+                    "--initial-advertise-peer-urls=" + etcdPeer,
+                    "--initial-cluster=default=" + etcdPeer,
+                    "--heartbeat-interval=20",
+                    "--election-timeout=100");
+            servers.add(ChildProcess.start(new ChildProcess.Program("etcd", line, log)));
+            uri = "etcd://" + etcdAddress + "/tidemark";
+        }
+    }
+}
