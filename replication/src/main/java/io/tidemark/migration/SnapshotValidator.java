@@ -23,6 +23,7 @@ final class SnapshotValidator {
             MetadataKeys.TOPICS,
             MetadataKeys.TOMBSTONES,
             MetadataKeys.BROKER_INCARNATIONS,
+            MetadataKeys.BROKER_CHECKPOINTS,
             MetadataKeys.ADMIN,
             MetadataKeys.DELETE_TOPICS);
 
@@ -54,7 +55,9 @@ final class SnapshotValidator {
     }
 
     private static void decode(Key key, byte[] value) {
-        if (COUNTERS.contains(key) || key.parent().equals(MetadataKeys.BROKER_INCARNATIONS)) {
+        if (COUNTERS.contains(key)
+                || key.parent().equals(MetadataKeys.BROKER_INCARNATIONS)
+                || key.parent().equals(MetadataKeys.BROKER_CHECKPOINTS)) {
             MetadataJson.decodeNumber(key.path(), value);
         } else if (MetadataKeys.partitionOf(key).isPresent()) {
             MetadataJson.decodePartition(key.path(), value);

@@ -10,6 +10,10 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
@@ -67,7 +71,20 @@ class RestoredStoreTest {
         assertNamesTheRepair(String.valueOf(
                 assertThrows(BrokerStartException.class, () -> start(1)).getMessage()));
         unaware.close();
-        // REBUILD
+        awaitNoRegistrations();
+
+        CommandRun rebuild = CommandRun.of(
+                "metadata",
+                "rebuild",
+                "--to",
+                uri,
+                root.resolve("b1").toString(),
+                root.resolve("b2").toString());
+        assertEquals(0, rebuild.exitCode(), rebuild.describe());
+        start(2);
+        Broker repaired = start(1);
+        assertEquals(2, send(repaired, "rebuilt"));
+        assertEquals(List.of("before", "after", "rebuilt"), read(repaired, 3));
     }
 
     @Test
@@ -149,6 +166,34 @@ class RestoredStoreTest {
         try (Client client = Client.connect(broker.address());
                 var producer = client.producer()) {
             return producer.send("t", null, value.getBytes(UTF_8)).join().offset();
+        }
+    }
+
+    private static List<String> read(Broker broker, int count) {
+        List<String> values = new ArrayList<>();
+        try (Client client = Client.connect(broker.address());
+                var consumer = client.consumer()) {
+            consumer.assign("t");
+            consumer.seekToBeginning();
+            while (values.size() < count) {
+                consumer.poll(WAIT).forEach(record -> values.add(new String(record.value(), UTF_8)));
+            }
+        }
+        return values;
+    }
+
+    /** The sessions in the backup have to expire. */
+    private void awaitNoRegistrations() {
+        try (var store = Coordinations.open(uri, CoordinationConfig.defaults())) {
+            Machine.await(
+                    "no registrations",
+                    WAIT,
+                    () -> store.list(Key.of("/brokers/ids"), ReadMode.LINEARIZABLE)
+                            .toCompletableFuture()
+                            .join()
+                            .entries()
+                            .isEmpty(),
+                    () -> uri);
         }
     }
 
