@@ -78,6 +78,7 @@ class SnapshotJsonTest {
             1000           | -1                         | line=7: bad stored value: key=/producer_ids
             1000           | 1e3                        | value=1e3
             1000           | 1, "/producer_ids": 2      | Duplicate field
+            topics/old/topic | checkpoints/1            | expected a decimal number
             /producer_ids  | producer_ids               | line=7: invalid key
             /producer_ids  | /producer_id               | cannot be imported
             /producer_ids  | /brokers/ids/1             | cannot be imported
