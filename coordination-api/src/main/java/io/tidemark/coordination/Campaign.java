@@ -130,8 +130,8 @@ abstract class Campaign {
         CompletionStage<Outcome> next;
         try {
             next = retreating ? retreat() : contend();
-        } catch (RuntimeException refused) {
-            next = CompletableFuture.failedFuture(refused);
+        } catch (RuntimeException rejected) {
+            next = CompletableFuture.failedFuture(rejected);
         }
         next.whenComplete((outcome, failure) -> post(() -> attempted(outcome, failure)));
     }

@@ -74,7 +74,7 @@ final class ArchitectureTest {
             .that()
             .doNotHaveFullyQualifiedName(SystemSeam.class.getName())
             .and()
-            .haveNameNotMatching("io\\.tidemark\\.coordination\\.local\\.DiskFolder.*")
+            .haveNameNotMatching("io\\.tidemark\\.coordination\\.local\\.DiskDirectory.*")
             .should()
             .dependOnClassesThat()
             .areAssignableTo(Files.class)

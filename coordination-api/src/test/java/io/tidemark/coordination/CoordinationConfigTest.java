@@ -48,7 +48,7 @@ final class CoordinationConfigTest {
     }
 
     @Test
-    void shouldRefuseLimitsThatMakeNoSense() {
+    void shouldRejectLimitsThatMakeNoSense() {
         Duration second = Duration.ofSeconds(1);
         assertThrows(IllegalArgumentException.class, () -> new Limits(0, 1, 1, 1, second, second));
         assertThrows(IllegalArgumentException.class, () -> new Limits(1, 1, 1, 1, second, second.minusNanos(1)));

@@ -59,10 +59,10 @@ final class CoordinationSecurityTest {
             "user=alice\npassword=\\u" + HIDDEN
         }) {
             Path file = write("credentials", text);
-            IllegalArgumentException refused =
+            IllegalArgumentException rejected =
                     assertThrows(IllegalArgumentException.class, () -> Credentials.file(file), text);
             StringWriter shown = new StringWriter();
-            refused.printStackTrace(new PrintWriter(shown, true));
+            rejected.printStackTrace(new PrintWriter(shown, true));
             assertFalse(shown.toString().contains(HIDDEN), shown.toString());
         }
         IllegalArgumentException missing =
@@ -106,17 +106,17 @@ final class CoordinationSecurityTest {
 
     @Test
     void shouldListAllProblemsOfSettings() {
-        IllegalArgumentException refused = assertThrows(
+        IllegalArgumentException rejected = assertThrows(
                 IllegalArgumentException.class,
                 () -> CoordinationSecurity.from(
                         Map.of("tls.key", "x", "tls.verify.hostname", "yes", "credentials.file", " ")));
         assertTrue(
-                String.valueOf(refused.getMessage()).contains("unknown setting: name=tls.key"), refused.getMessage());
+                String.valueOf(rejected.getMessage()).contains("unknown setting: name=tls.key"), rejected.getMessage());
         assertTrue(
-                String.valueOf(refused.getMessage()).contains("tls.verify.hostname must be true or false"),
-                refused.getMessage());
+                String.valueOf(rejected.getMessage()).contains("tls.verify.hostname must be true or false"),
+                rejected.getMessage());
         assertTrue(
-                String.valueOf(refused.getMessage()).contains("credentials.file must be a path"), refused.getMessage());
+                String.valueOf(rejected.getMessage()).contains("credentials.file must be a path"), rejected.getMessage());
         assertThrows(
                 IllegalArgumentException.class,
                 () -> CoordinationSecurity.from(Map.of("tls", "false", "tls.key.file", "k.pem")));

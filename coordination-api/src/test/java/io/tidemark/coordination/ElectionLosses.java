@@ -59,7 +59,7 @@ final class ElectionLosses {
                     : Optional.empty();
         }
 
-        boolean leadsAnew() {
+        boolean leadsAgain() {
             return leadership().filter(held -> held.term() > lastTerm).isPresent();
         }
 
@@ -105,10 +105,10 @@ final class ElectionLosses {
     private Candidate awaitLeader() {
         words.until(() -> "a leader after term " + lastTerm, () -> {
             candidates.forEach(Candidate::standAgainIfFailed);
-            return candidates.stream().anyMatch(Candidate::leadsAnew);
+            return candidates.stream().anyMatch(Candidate::leadsAgain);
         });
         List<Candidate> leaders =
-                candidates.stream().filter(Candidate::leadsAnew).toList();
+                candidates.stream().filter(Candidate::leadsAgain).toList();
         // A loaded machine may lose a session by itself; terms tell who came last.
         Candidate last = leaders.stream()
                 .max(Comparator.comparingLong(each -> term(each)))

@@ -270,8 +270,8 @@ interface FaultContract extends ContractCase {
             return;
         }
         Txn txn = Txn.builder().create(Key.of("/guarded/a"), bytes("no")).build();
-        CompletionStage<TxnResult> refused = intruder.get().commit(txn);
-        until(() -> "the end of a call", refused.toCompletableFuture()::isDone);
-        Await.failure(AccessDeniedException.class, refused);
+        CompletionStage<TxnResult> rejected = intruder.get().commit(txn);
+        until(() -> "the end of a call", rejected.toCompletableFuture()::isDone);
+        Await.failure(AccessDeniedException.class, rejected);
     }
 }

@@ -48,7 +48,7 @@ final class HistoryTest {
     }
 
     @Test
-    void shouldRefuseAReadOfThePast() {
+    void shouldRejectAReadOfThePast() {
         History stale = history(create(1, 2), update(3, 4, FIRST), new History.Read(5, 6, KEY, Optional.of(FIRST)));
         assertThrows(AssertionError.class, () -> stale.check(true));
         History absent = history(create(1, 2), new History.Read(3, 4, KEY, Optional.empty()));
@@ -57,7 +57,7 @@ final class HistoryTest {
 
     // Two reads one after the other during a write: the second may not go back.
     @Test
-    void shouldRefuseReadsThatGoBack() {
+    void shouldRejectReadsThatGoBack() {
         History back = history(
                 create(1, 2),
                 update(3, 20, FIRST),
@@ -67,14 +67,14 @@ final class HistoryTest {
     }
 
     @Test
-    void shouldRefuseAReadOfTheFuture() {
+    void shouldRejectAReadOfTheFuture() {
         History future = history(create(1, 2), new History.Read(3, 4, KEY, Optional.of(SECOND)), update(5, 6, FIRST));
         assertThrows(AssertionError.class, () -> future.check(true));
     }
 
     // A lost update: both writers started from the same version.
     @Test
-    void shouldRefuseAWriteAgainstItsCondition() {
+    void shouldRejectAWriteAgainstItsCondition() {
         History lost = history(
                 create(1, 2),
                 update(3, 4, FIRST),
@@ -87,7 +87,7 @@ final class HistoryTest {
     }
 
     @Test
-    void shouldRefuseAConflictWithoutReason() {
+    void shouldRejectAConflictWithoutReason() {
         History denied = history(
                 create(1, 2),
                 new History.Write(

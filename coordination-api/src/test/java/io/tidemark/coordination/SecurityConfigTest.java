@@ -68,7 +68,7 @@ final class SecurityConfigTest {
 
     // A file is read at each use, and a line end behind the password does not count.
     @Test
-    void shouldReadTheFileAnew() throws Exception {
+    void shouldReadTheFileAgain() throws Exception {
         Path file = Files.writeString(folder.resolve("password"), "first\r\n");
         Secret secret = Secret.file(file);
         assertEquals("first", secret.reveal());
@@ -117,7 +117,7 @@ final class SecurityConfigTest {
     }
 
     @Test
-    void shouldRefuseWhatMakesNoSense() {
+    void shouldRejectWhatMakesNoSense() {
         assertThrows(IllegalArgumentException.class, () -> Secret.of(""));
         assertThrows(IllegalArgumentException.class, () -> Credentials.password(" ", Secret.of("x")));
         assertThrows(IllegalArgumentException.class, () -> Credentials.password("a\nb", Secret.of("x")));

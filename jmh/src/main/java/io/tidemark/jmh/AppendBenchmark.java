@@ -67,7 +67,7 @@ public class AppendBenchmark extends PeerBenchmark {
         private static final int SEGMENT_BYTES = 256 << 20;
         private static final Duration RETENTION_INTERVAL = Duration.ofMillis(100);
 
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private LogStore store;
         private Log log;
         private BatchBuilder batch;
@@ -83,9 +83,9 @@ public class AppendBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(AppendBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
+            directory = new BenchmarkDirectory();
             store = LogStore.open(
-                    folder.path(),
+                    directory.path(),
                     LogStoreConfig.builder()
                             .retentionInterval(RETENTION_INTERVAL)
                             .build());
@@ -121,7 +121,7 @@ public class AppendBenchmark extends PeerBenchmark {
         @TearDown(Level.Trial)
         public void close() throws IOException {
             store.close();
-            folder.delete();
+            directory.delete();
         }
     }
 
@@ -143,7 +143,7 @@ public class AppendBenchmark extends PeerBenchmark {
     /** Kafka's log, in a folder of its own. */
     @State(Scope.Thread)
     public static class Kafkas {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private KafkaLog log;
         private MemoryRecords records;
         private ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
@@ -159,8 +159,8 @@ public class AppendBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Iteration)
         public void open(AppendBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            log = new KafkaLog(folder.path().resolve("bench-0"), 1 << 30, true);
+            directory = new BenchmarkDirectory();
+            log = new KafkaLog(directory.path().resolve("bench-0"), 1 << 30, true);
             records = KafkaLog.batch(benchmark.batchRecords, benchmark.valueBytes);
             bytes = records.buffer();
         }
@@ -173,7 +173,7 @@ public class AppendBenchmark extends PeerBenchmark {
         @TearDown(Level.Iteration)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 
@@ -198,7 +198,7 @@ public class AppendBenchmark extends PeerBenchmark {
     /** A queue of Chronicle. */
     @State(Scope.Thread)
     public static class Chronicles {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private ChronicleLog log;
 
         /** Creates the state. */
@@ -212,8 +212,8 @@ public class AppendBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Iteration)
         public void open(AppendBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            log = new ChronicleLog(folder.path(), benchmark.valueBytes);
+            directory = new BenchmarkDirectory();
+            log = new ChronicleLog(directory.path(), benchmark.valueBytes);
         }
 
         /**
@@ -224,7 +224,7 @@ public class AppendBenchmark extends PeerBenchmark {
         @TearDown(Level.Iteration)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 

@@ -22,10 +22,10 @@ import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
  * A coordination service of a benchmark's own, on this machine, with its data in a temporary folder that goes with it.
  */
 abstract class BenchedService implements AutoCloseable {
-    private final Path folder;
+    private final Path directory;
 
-    private BenchedService(Path folder) {
-        this.folder = folder;
+    private BenchedService(Path directory) {
+        this.directory = directory;
     }
 
     /**
@@ -36,12 +36,12 @@ abstract class BenchedService implements AutoCloseable {
      */
     static BenchedService start(String backEnd) {
         try {
-            Path folder = Files.createTempDirectory("tidemark-jmh-");
+            Path directory = Files.createTempDirectory("tidemark-jmh-");
             return switch (backEnd) {
-                case "local" -> new Local(folder, LocalStore.create());
-                case "local-durable" -> new Local(folder, LocalStore.open(folder.resolve("store")));
-                case "zk" -> new Zk(folder);
-                case "etcd" -> new Etcd(folder);
+                case "local" -> new Local(directory, LocalStore.create());
+                case "local-durable" -> new Local(directory, LocalStore.open(directory.resolve("store")));
+                case "zk" -> new Zk(directory);
+                case "etcd" -> new Etcd(directory);
                 default -> throw new IllegalArgumentException("unknown back end: backEnd=" + backEnd);
             };
         } catch (IOException failed) {
@@ -63,12 +63,12 @@ abstract class BenchedService implements AutoCloseable {
     @Override
     public void close() {
         stop();
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         } catch (IOException failed) {
-            throw new UncheckedIOException("folder cannot be removed: folder=" + folder, failed);
+            throw new UncheckedIOException("folder cannot be removed: folder=" + directory, failed);
         }
     }
 
@@ -80,8 +80,8 @@ abstract class BenchedService implements AutoCloseable {
     private static final class Local extends BenchedService {
         private final LocalStore store;
 
-        Local(Path folder, LocalStore store) {
-            super(folder);
+        Local(Path directory, LocalStore store) {
+            super(directory);
             this.store = store;
         }
 
@@ -100,8 +100,8 @@ abstract class BenchedService implements AutoCloseable {
     private static final class Zk extends BenchedService {
         private final ZooKeeperServerEmbedded server;
 
-        Zk(Path folder) {
-            super(folder);
+        Zk(Path directory) {
+            super(directory);
             Properties properties = new Properties();
             properties.setProperty("clientPort", "0");
             properties.setProperty("clientPortAddress", "127.0.0.1");
@@ -109,7 +109,7 @@ abstract class BenchedService implements AutoCloseable {
             properties.setProperty("admin.enableServer", "false");
             try {
                 server = ZooKeeperServerEmbedded.builder()
-                        .baseDir(folder)
+                        .baseDir(directory)
                         .configuration(properties)
                         .exitHandler(ExitHandler.LOG_ONLY)
                         .build();
@@ -135,15 +135,15 @@ abstract class BenchedService implements AutoCloseable {
         private final Process process;
         private final int port;
 
-        Etcd(Path folder) {
-            super(folder);
+        Etcd(Path directory) {
+            super(directory);
             port = freePort();
             String client = "http://127.0.0.1:" + port;
             String peer = "http://127.0.0.1:" + freePort();
             ProcessBuilder builder = new ProcessBuilder(List.of(
                     "etcd",
                     "--data-dir",
-                    folder.resolve("data").toString(),
+                    directory.resolve("data").toString(),
                     "--listen-client-urls",
                     client,
                     "--advertise-client-urls",
@@ -155,7 +155,7 @@ abstract class BenchedService implements AutoCloseable {
                     "--initial-cluster",
                     "default=" + peer));
             builder.redirectErrorStream(true)
-                    .redirectOutput(folder.resolve("etcd.log").toFile());
+                    .redirectOutput(directory.resolve("etcd.log").toFile());
             try {
                 process = builder.start();
             } catch (IOException failed) {

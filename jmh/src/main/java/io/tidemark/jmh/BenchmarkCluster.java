@@ -20,7 +20,7 @@ final class BenchmarkCluster implements AutoCloseable {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETENTION_BYTES = 1L << 30;
 
-    private final BenchmarkFolder directory;
+    private final BenchmarkDirectory directory;
     private final LocalStore store = LocalStore.create();
     private final List<Coordination> sessions = new ArrayList<>();
     private final List<Broker> brokers = new ArrayList<>();
@@ -28,7 +28,7 @@ final class BenchmarkCluster implements AutoCloseable {
     private final Client client;
 
     BenchmarkCluster(int brokerCount, boolean isEmbedded) throws IOException {
-        directory = new BenchmarkFolder();
+        directory = new BenchmarkDirectory();
         for (int id = 1; id <= brokerCount; id++) {
             Coordination session = store.connect(
                     CoordinationConfig.builder().clientName("broker-" + id).build());

@@ -23,11 +23,11 @@ final class ChronicleLog implements AutoCloseable {
     /**
      * Opens a queue.
      *
-     * @param folder of it, made when it is not there
+     * @param directory of it, made when it is not there
      * @param valueBytes bytes of each value
      */
-    ChronicleLog(Path folder, int valueBytes) {
-        queue = SingleChronicleQueueBuilder.binary(folder)
+    ChronicleLog(Path directory, int valueBytes) {
+        queue = SingleChronicleQueueBuilder.binary(directory)
                 .rollCycle(RollCycles.FAST_DAILY)
                 .build();
         appender = queue.createAppender();

@@ -31,11 +31,11 @@ final class FilledLogs {
     /**
      * Opens ours.
      *
-     * @param folder of it
+     * @param directory of it
      * @return the log
      */
-    static Log open(Path folder) {
-        return Log.open(folder, LogConfig.builder().segmentBytes(SEGMENT_BYTES).build());
+    static Log open(Path directory) {
+        return Log.open(directory, LogConfig.builder().segmentBytes(SEGMENT_BYTES).build());
     }
 
     /**
@@ -57,13 +57,13 @@ final class FilledLogs {
     /**
      * Writes and closes ours.
      *
-     * @param folder of it
+     * @param directory of it
      * @param count records of a batch
      * @param valueBytes bytes of each value
      */
-    static void fillOurs(Path folder, int count, int valueBytes) {
+    static void fillOurs(Path directory, int count, int valueBytes) {
         BatchBuilder batch = batch(count, valueBytes);
-        try (Log log = open(folder)) {
+        try (Log log = open(directory)) {
             while (log.logEndOffset() < records(count, valueBytes)) {
                 log.append(batch.buffer(), 0, batch.length(), 0);
             }
@@ -93,13 +93,13 @@ final class FilledLogs {
     /**
      * Writes a queue of Chronicle with as many records.
      *
-     * @param folder of it
+     * @param directory of it
      * @param count records of a batch of the others
      * @param valueBytes bytes of each value
      * @return the queue, open
      */
-    static ChronicleLog chronicle(Path folder, int count, int valueBytes) {
-        ChronicleLog log = new ChronicleLog(folder, valueBytes);
+    static ChronicleLog chronicle(Path directory, int count, int valueBytes) {
+        ChronicleLog log = new ChronicleLog(directory, valueBytes);
         for (long left = records(count, valueBytes); left > 0; left--) {
             log.append(1);
         }

@@ -80,7 +80,7 @@ public class GarbageBenchmark {
     public static class Writer {
         private static final Duration RETENTION_INTERVAL = Duration.ofMillis(100);
 
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private LogStore store;
         private Log log;
         private BatchBuilder batch;
@@ -96,9 +96,9 @@ public class GarbageBenchmark {
          */
         @Setup(Level.Trial)
         public void open(GarbageBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
+            directory = new BenchmarkDirectory();
             store = LogStore.open(
-                    folder.path(),
+                    directory.path(),
                     LogStoreConfig.builder()
                             .retentionInterval(RETENTION_INTERVAL)
                             .build());
@@ -124,7 +124,7 @@ public class GarbageBenchmark {
 
         private void close() throws IOException {
             store.close();
-            folder.delete();
+            directory.delete();
         }
     }
 
@@ -142,7 +142,7 @@ public class GarbageBenchmark {
     /** A filled log and the place of its reader. */
     @State(Scope.Thread)
     public static class Reader {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private Log log;
         private LogScan scan;
 
@@ -157,9 +157,9 @@ public class GarbageBenchmark {
          */
         @Setup(Level.Trial)
         public void open(GarbageBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            FilledLogs.fillOurs(folder.path(), benchmark.batchRecords, benchmark.valueBytes);
-            log = FilledLogs.open(folder.path());
+            directory = new BenchmarkDirectory();
+            FilledLogs.fillOurs(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            log = FilledLogs.open(directory.path());
             scan = new LogScan(log, SLICE_BYTES);
             atEnd(this::close);
         }
@@ -167,7 +167,7 @@ public class GarbageBenchmark {
         private void close() throws IOException {
             scan.close();
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 

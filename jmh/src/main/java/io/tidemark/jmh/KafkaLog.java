@@ -24,18 +24,18 @@ final class KafkaLog implements AutoCloseable {
     /**
      * Opens a partition.
      *
-     * @param folder of the partition, made when it is not there
+     * @param directory of the partition, made when it is not there
      * @param segmentBytes greatest size of a segment
      * @param isClean whether it was closed cleanly; if not, everything is read and checked
      * @throws IOException if the folder cannot be made or the log cannot be opened
      */
-    KafkaLog(Path folder, int segmentBytes, boolean isClean) throws IOException {
-        Files.createDirectories(folder);
+    KafkaLog(Path directory, int segmentBytes, boolean isClean) throws IOException {
+        Files.createDirectories(directory);
         scheduler.startup();
         Properties properties = new Properties();
         properties.put("segment.bytes", String.valueOf(segmentBytes));
         log = UnifiedLog.create(
-                folder.toFile(),
+                directory.toFile(),
                 new LogConfig(properties),
                 0L,
                 isClean ? Long.MAX_VALUE : 0L,

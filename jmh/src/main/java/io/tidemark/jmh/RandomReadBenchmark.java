@@ -62,7 +62,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
     public static class Ours {
         private final LogSlice slice = new LogSlice();
         private final RecordBatch batch = new RecordBatch();
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private Log log;
 
         /** Creates the state. */
@@ -76,9 +76,9 @@ public class RandomReadBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            FilledLogs.fillOurs(folder.path(), 1, benchmark.valueBytes);
-            log = FilledLogs.open(folder.path());
+            directory = new BenchmarkDirectory();
+            FilledLogs.fillOurs(directory.path(), 1, benchmark.valueBytes);
+            log = FilledLogs.open(directory.path());
         }
 
         /**
@@ -90,7 +90,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         public void close() throws IOException {
             slice.close();
             log.close();
-            folder.delete();
+            directory.delete();
         }
 
         private int read(long offset) {
@@ -120,7 +120,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
     /** A filled log of Kafka's. */
     @State(Scope.Thread)
     public static class Kafkas {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private KafkaLog log;
 
         /** Creates the state. */
@@ -134,10 +134,10 @@ public class RandomReadBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            FilledLogs.fillKafkas(folder.path().resolve("kafka-0"), 1, benchmark.valueBytes);
+            directory = new BenchmarkDirectory();
+            FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), 1, benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
-            log = new KafkaLog(folder.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
+            log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
 
         /**
@@ -148,7 +148,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 
@@ -178,7 +178,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
     /** A filled queue of Chronicle. */
     @State(Scope.Thread)
     public static class Chronicles {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private ChronicleLog log;
 
         /** Creates the state. */
@@ -192,8 +192,8 @@ public class RandomReadBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            log = FilledLogs.chronicle(folder.path(), 1, benchmark.valueBytes);
+            directory = new BenchmarkDirectory();
+            log = FilledLogs.chronicle(directory.path(), 1, benchmark.valueBytes);
         }
 
         /**
@@ -204,7 +204,7 @@ public class RandomReadBenchmark extends PeerBenchmark {
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 

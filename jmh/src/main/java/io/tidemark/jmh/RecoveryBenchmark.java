@@ -34,7 +34,7 @@ public class RecoveryBenchmark extends PeerBenchmark {
     @Param({"100", "1024"})
     public int valueBytes;
 
-    private BenchmarkFolder folder;
+    private BenchmarkDirectory directory;
 
     /** Creates the benchmark's state. */
     public RecoveryBenchmark() {}
@@ -46,9 +46,9 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @Setup(Level.Trial)
     public void fill() throws IOException {
-        folder = new BenchmarkFolder();
-        FilledLogs.fillOurs(folder.path().resolve("ours"), 100, valueBytes);
-        FilledLogs.fillKafkas(folder.path().resolve("kafka-0"), 100, valueBytes);
+        directory = new BenchmarkDirectory();
+        FilledLogs.fillOurs(directory.path().resolve("ours"), 100, valueBytes);
+        FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), 100, valueBytes);
     }
 
     /**
@@ -58,7 +58,7 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @TearDown(Level.Trial)
     public void delete() throws IOException {
-        folder.delete();
+        directory.delete();
     }
 
     /**
@@ -69,10 +69,10 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long tidemarkAfterCrash() throws IOException {
-        Files.deleteIfExists(folder.path().resolve("ours").resolve("tidemark.clean-stop"));
-        Files.deleteIfExists(folder.path().resolve("ours").resolve("tidemark.recovery-points"));
-        Files.deleteIfExists(folder.path().resolve("ours").resolve("recovery-point-offset-checkpoint"));
-        try (Log log = FilledLogs.open(folder.path().resolve("ours"))) {
+        Files.deleteIfExists(directory.path().resolve("ours").resolve("tidemark.clean-stop"));
+        Files.deleteIfExists(directory.path().resolve("ours").resolve("tidemark.recovery-points"));
+        Files.deleteIfExists(directory.path().resolve("ours").resolve("recovery-point-offset-checkpoint"));
+        try (Log log = FilledLogs.open(directory.path().resolve("ours"))) {
             if (!log.recoveryReport().scanned()) {
                 throw new IllegalStateException("the log was not recovered");
             }
@@ -87,7 +87,7 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long tidemarkAfterStop() {
-        try (Log log = FilledLogs.open(folder.path().resolve("ours"))) {
+        try (Log log = FilledLogs.open(directory.path().resolve("ours"))) {
             return log.logEndOffset();
         }
     }
@@ -100,7 +100,7 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long kafkaAfterCrash() throws IOException {
-        try (KafkaLog log = new KafkaLog(folder.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false)) {
+        try (KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false)) {
             return log.log().logEndOffset();
         }
     }
@@ -113,7 +113,7 @@ public class RecoveryBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long kafkaAfterStop() throws IOException {
-        try (KafkaLog log = new KafkaLog(folder.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, true)) {
+        try (KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, true)) {
             return log.log().logEndOffset();
         }
     }

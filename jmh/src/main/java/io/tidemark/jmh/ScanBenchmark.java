@@ -59,7 +59,7 @@ public class ScanBenchmark extends PeerBenchmark {
     /** A filled log of ours and the place of its reader. */
     @State(Scope.Thread)
     public static class Ours {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private Log log;
         private LogScan scan;
 
@@ -74,9 +74,9 @@ public class ScanBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            FilledLogs.fillOurs(folder.path(), benchmark.batchRecords, benchmark.valueBytes);
-            log = FilledLogs.open(folder.path());
+            directory = new BenchmarkDirectory();
+            FilledLogs.fillOurs(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            log = FilledLogs.open(directory.path());
             scan = new LogScan(log, SLICE_BYTES);
         }
 
@@ -89,7 +89,7 @@ public class ScanBenchmark extends PeerBenchmark {
         public void close() throws IOException {
             scan.close();
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 
@@ -111,7 +111,7 @@ public class ScanBenchmark extends PeerBenchmark {
     /** A filled log of Kafka's and the place of its reader. */
     @State(Scope.Thread)
     public static class Kafkas {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private KafkaLog log;
         private final ByteBuffer slice = ByteBuffer.allocate(SLICE_BYTES);
         private long next;
@@ -129,10 +129,10 @@ public class ScanBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            FilledLogs.fillKafkas(folder.path().resolve("kafka-0"), benchmark.batchRecords, benchmark.valueBytes);
+            directory = new BenchmarkDirectory();
+            FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), benchmark.batchRecords, benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
-            log = new KafkaLog(folder.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
+            log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
 
         /**
@@ -143,7 +143,7 @@ public class ScanBenchmark extends PeerBenchmark {
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
 
         private long readBatch() throws IOException {
@@ -188,7 +188,7 @@ public class ScanBenchmark extends PeerBenchmark {
     /** A filled queue of Chronicle, which knows the place of its reader. */
     @State(Scope.Thread)
     public static class Chronicles {
-        private BenchmarkFolder folder;
+        private BenchmarkDirectory directory;
         private ChronicleLog log;
 
         /** Creates the state. */
@@ -202,8 +202,8 @@ public class ScanBenchmark extends PeerBenchmark {
          */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
-            folder = new BenchmarkFolder();
-            log = FilledLogs.chronicle(folder.path(), benchmark.batchRecords, benchmark.valueBytes);
+            directory = new BenchmarkDirectory();
+            log = FilledLogs.chronicle(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
         }
 
         /**
@@ -214,7 +214,7 @@ public class ScanBenchmark extends PeerBenchmark {
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
-            folder.delete();
+            directory.delete();
         }
     }
 

@@ -41,7 +41,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     @Param({"1", "100"})
     public int batchRecords;
 
-    private BenchmarkFolder folder;
+    private BenchmarkDirectory directory;
     private AutoCloseable opened = () -> {};
 
     /** Creates the benchmark's state. */
@@ -54,7 +54,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
      */
     @Setup(Level.Iteration)
     public void prepare() throws IOException {
-        folder = new BenchmarkFolder();
+        directory = new BenchmarkDirectory();
     }
 
     /**
@@ -65,7 +65,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     @TearDown(Level.Iteration)
     public void close() throws Exception {
         opened.close();
-        folder.delete();
+        directory.delete();
     }
 
     /**
@@ -75,7 +75,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long tidemark() {
-        Log log = Log.open(folder.path());
+        Log log = Log.open(directory.path());
         opened = log;
         BatchBuilder batch = FilledLogs.batch(batchRecords, valueBytes);
         while (log.logEndOffset() < FilledLogs.records(batchRecords, valueBytes)) {
@@ -92,7 +92,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
      */
     @Benchmark
     public long kafka() throws IOException {
-        KafkaLog log = new KafkaLog(folder.path().resolve("kafka-0"), 1 << 30, true);
+        KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), 1 << 30, true);
         opened = log;
         MemoryRecords batch = KafkaLog.batch(batchRecords, valueBytes);
         ByteBuffer bytes = batch.buffer();
@@ -106,6 +106,6 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     /** Fills a queue of Chronicle. */
     @Benchmark
     public void chronicle() {
-        opened = FilledLogs.chronicle(folder.path(), batchRecords, valueBytes);
+        opened = FilledLogs.chronicle(directory.path(), batchRecords, valueBytes);
     }
 }

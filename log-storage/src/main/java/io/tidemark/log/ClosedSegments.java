@@ -91,13 +91,13 @@ final class ClosedSegments {
      * or truncated, or the log closed, while somebody looked at it: files are renamed and cut before readers are told.
      *
      * @param segment that was looked at
-     * @param damage what was seen
+     * @param corruption what was seen
      */
-    void fail(Segment segment, CorruptLogException damage) {
+    void fail(Segment segment, CorruptLogException corruption) {
         // Whoever changes files holds the lock until the view says so.
         synchronized (state.flushLock) {
-            if (holds(segment) && state.owner.mustFail(log, damage)) {
-                state.fail("log is damaged", damage);
+            if (holds(segment) && state.owner.mustFail(log, corruption)) {
+                state.fail("log is damaged", corruption);
             }
         }
     }

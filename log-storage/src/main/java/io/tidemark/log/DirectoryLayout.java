@@ -2,10 +2,10 @@ package io.tidemark.log;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.recovery.PartitionMetadata;
-import io.tidemark.log.recovery.RecoveredMark;
+import io.tidemark.log.recovery.RecoveredMarker;
 import io.tidemark.log.recovery.SmallFile;
 import io.tidemark.log.recovery.StoreFiles;
-import io.tidemark.log.recovery.UnfinishedFolder;
+import io.tidemark.log.recovery.UnfinishedDirectory;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,13 +33,13 @@ final class DirectoryLayout {
 
     /** Rejects a data directory that has logs, but not the one that {@link Log#open} uses. */
     static void requireStandalone(FileSystem fileSystem, Path directory, TopicPartition standalone) {
-        final LogFolders folders = new LogFolders(fileSystem, directory);
-        if (!fileSystem.isDirectory(directory) || fileSystem.isDirectory(folders.folderOf(standalone))) {
+        final LogDirectories directories = new LogDirectories(fileSystem, directory);
+        if (!fileSystem.isDirectory(directory) || fileSystem.isDirectory(directories.directoryOf(standalone))) {
             return;
         }
         try {
-            for (final TopicPartition other : folders.existing()) {
-                if (has(fileSystem, folders.folderOf(other), SegmentFileName.LOG)) {
+            for (final TopicPartition other : directories.existing()) {
+                if (has(fileSystem, directories.directoryOf(other), SegmentFileName.LOG)) {
                     throw new UnsupportedFormatException(
                             "data directory holds other partitions and no standalone log: directory=" + directory
                                     + ", found=" + other + ", expected=" + standalone + "; open it with LogStore.open");
@@ -79,7 +79,7 @@ final class DirectoryLayout {
 
     /** Whether a log was written elsewhere and has not been opened successfully here. */
     boolean isImported(Path log) throws IOException {
-        if (fileSystem.exists(log.resolve(RecoveredMark.FILE_NAME)) || has(fileSystem, log, SegmentFileName.SUMMARY)) {
+        if (fileSystem.exists(log.resolve(RecoveredMarker.FILE_NAME)) || has(fileSystem, log, SegmentFileName.SUMMARY)) {
             return false;
         }
         // Kafka ends this file without a line feed; logs created here never do.
@@ -105,7 +105,7 @@ final class DirectoryLayout {
         });
         return PartitionMetadata.parse(text).isEmpty()
                 && has(fileSystem, log, SegmentFileName.LOG)
-                && !UnfinishedFolder.is(fileSystem, log);
+                && !UnfinishedDirectory.is(fileSystem, log);
     }
 
     private static boolean has(FileSystem fileSystem, Path directory, String suffix) throws IOException {

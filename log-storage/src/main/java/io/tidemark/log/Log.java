@@ -35,11 +35,11 @@ public final class Log implements AutoCloseable {
     private final LogTruncation truncation;
     private final LogFlusher flusher;
     private final LogRetention retention;
-    private final LogOwnership ownership;
+    private final WriterGuard ownership;
     private final LogProducers producers;
     private final LogMaintenance maintenance;
     private final RecoveryReport report;
-    private @Nullable OwnMaintenance own;
+    private @Nullable StandaloneLogRunner own;
 
     /**
      * A log whose folder was opened.
@@ -57,7 +57,7 @@ public final class Log implements AutoCloseable {
         truncation = new LogTruncation(state);
         flusher = new LogFlusher(state);
         retention = new LogRetention(state);
-        ownership = new LogOwnership(state.partition, isShared);
+        ownership = new WriterGuard(state.partition, isShared);
         producers = new LogProducers(state, reader);
         maintenance = new LogMaintenance(
                 this, state, new LogMaintenance.Parts(appender, flusher, retention, ownership, producers));
@@ -73,7 +73,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException when the folder is in use, cannot be read or is damaged
      */
     public static Log open(Path dir) {
-        return OwnMaintenance.openAlone(dir, LogConfig.defaults(), true);
+        return StandaloneLogRunner.openAlone(dir, LogConfig.defaults(), true);
     }
 
     /**
@@ -87,7 +87,7 @@ public final class Log implements AutoCloseable {
      * @throws StorageException when the folder is in use, cannot be read or is damaged
      */
     public static Log open(Path dir, LogConfig config) {
-        return OwnMaintenance.openAlone(dir, config, false);
+        return StandaloneLogRunner.openAlone(dir, config, false);
     }
 
     /**
@@ -95,7 +95,7 @@ public final class Log implements AutoCloseable {
      *
      * @param maintenance that ends with it
      */
-    void own(OwnMaintenance maintenance) {
+    void own(StandaloneLogRunner maintenance) {
         own = maintenance;
     }
 
@@ -535,7 +535,7 @@ public final class Log implements AutoCloseable {
      * @return the number of things done
      */
     public int maintain() {
-        final OwnMaintenance alone = own;
+        final StandaloneLogRunner alone = own;
         return alone == null ? 0 : alone.maintain();
     }
 
@@ -557,7 +557,7 @@ public final class Log implements AutoCloseable {
      */
     @Override
     public void close() {
-        final OwnMaintenance alone = own;
+        final StandaloneLogRunner alone = own;
         if (alone != null) {
             alone.stop();
         }

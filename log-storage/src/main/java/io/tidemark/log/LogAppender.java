@@ -108,11 +108,11 @@ final class LogAppender {
         }
         final long baseOffset = end();
         if (defect != BatchDefect.NONE) {
-            throw refused(defect, batch, index, length);
+            throw rejected(defect, batch, index, length);
         }
         final long count = BatchDescriptor.recordCount(batch, index);
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
-            throw refused(BatchDefect.BAD_OFFSET, batch, index, length);
+            throw rejected(BatchDefect.BAD_OFFSET, batch, index, length);
         }
         startEpoch(leaderEpoch);
         final boolean isStamped = state.config.timestampType() == TimestampType.APPEND_TIME
@@ -164,7 +164,7 @@ final class LogAppender {
             }
             final long end = end();
             if (defect != BatchDefect.NONE) {
-                throw refused(defect, batches, at, left);
+                throw rejected(defect, batches, at, left);
             }
             final long baseOffset = BatchDescriptor.baseOffset(batches, at);
             final int epoch = BatchDescriptor.leaderEpoch(batches, at);
@@ -201,7 +201,7 @@ final class LogAppender {
                 : BatchValidator.checkCrc(batch, index, (int) BatchDescriptor.sizeInBytes(batch, index), checksum);
     }
 
-    private InvalidBatchException refused(BatchDefect defect, DirectBuffer batch, int index, int length) {
+    private InvalidBatchException rejected(BatchDefect defect, DirectBuffer batch, int index, int length) {
         final String message = defect.textAt(batch, index, length) + ": log=" + state.partition + ", logEndOffset="
                 + end() + ", index=" + index + ", length=" + length + ", batchBytesMax=" + state.config.batchBytesMax()
                 + "; nothing of the batch was stored, "
@@ -297,7 +297,7 @@ final class LogAppender {
         final FileSystem fileSystem = state.folder.fileSystem();
         SegmentWriter writer = null;
         // Maintenance has done this long ago, unless it is behind by a segment or this is the log's first roll.
-        state.folderSync.sync();
+        state.directorySync.sync();
         try {
             fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
             writer = writerOf(segment);
@@ -318,7 +318,7 @@ final class LogAppender {
                 segment.retire();
             }
         }
-        state.folderSync.changed();
+        state.directorySync.changed();
         synchronized (state.viewLock) {
             state.view = state.view.rolled(segment);
         }
@@ -377,7 +377,7 @@ final class LogAppender {
             writer.stop();
         }
         active.unpin();
-        state.folderSync.changed();
+        state.directorySync.changed();
         synchronized (state.viewLock) {
             state.view = state.view.rolled(segment);
         }

@@ -104,7 +104,7 @@ final class LogFlusher {
             }
         }
         // A change is noted before the view that needs it is published, so it is looked at after the view.
-        state.folderSync.sync();
+        state.directorySync.sync();
         state.flushedOffset = Math.max(from, target);
         if (!closedOnly && state.writer == null) {
             // Nobody appends, and everything is forced: the file need not stay open.

@@ -23,7 +23,7 @@ final class LogMaintenance {
             LogAppender appender,
             LogFlusher flusher,
             LogRetention retention,
-            LogOwnership ownership,
+            WriterGuard ownership,
             LogProducers producers) {}
 
     private final Log log;
@@ -56,7 +56,7 @@ final class LogMaintenance {
     int run(long nowMs) throws IOException {
         if (state.failure != null && !isMarked) {
             isMarked = true;
-            FailureMark.write(state.folder);
+            FailureMarker.write(state.folder);
         }
         if (state.closed || state.failure != null) {
             return 0;
@@ -240,7 +240,7 @@ final class LogMaintenance {
                 parts.producers().write();
                 parts.flusher().finish();
             } else {
-                FailureMark.write(state.folder);
+                FailureMarker.write(state.folder);
             }
         } catch (final IOException | StorageException | InternalError e) {
             problem = state.fail("log cannot be closed cleanly", e);

@@ -40,14 +40,14 @@ final class LogReader {
             final LogView view = state.view;
             final long end = view.endOffset();
             boolean isFound = false;
-            StorageException damage = null;
+            StorageException corruption = null;
             final boolean isInRange = fromOffset >= view.startOffset() && fromOffset <= end;
             if (isInRange) {
                 try {
                     isFound = readView(view, fromOffset, maxBytes, Math.min(limitOffset, end), into);
                 } catch (final StorageException e) {
                     // Or the segment was taken away meanwhile, and its files with it.
-                    damage = e;
+                    corruption = e;
                 } catch (final InternalError e) {
                     into.close();
                     throw state.unreadable("fromOffset=" + fromOffset, e);
@@ -58,9 +58,9 @@ final class LogReader {
                     return true;
                 }
                 into.close();
-                if (damage != null) {
+                if (corruption != null) {
                     state.requireOpen();
-                    throw damage;
+                    throw corruption;
                 }
                 if (!isInRange) {
                     throw new OffsetOutOfRangeException(

@@ -1,7 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.io.MappedFile;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,9 +35,9 @@ final class LogRemoval {
     /** Time between two attempts to delete a folder. */
     static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
 
-    private final LogFolders folders;
-    private final StoreLedger ledger;
-    private final DyingFiles dying;
+    private final LogDirectories directories;
+    private final StoreMetadata ledger;
+    private final DeferredFileCleanup dying;
     private final NanoClock clock;
     private final Map<Path, Waiting> pending = new HashMap<>();
 
@@ -60,13 +60,13 @@ final class LogRemoval {
     /**
      * The removal of logs from a store.
      *
-     * @param folders of the logs
+     * @param directories of the logs
      * @param ledger of the store
      * @param dying files that wait for their last lease
      * @param clock measures the time between attempts
      */
-    LogRemoval(LogFolders folders, StoreLedger ledger, DyingFiles dying, NanoClock clock) {
-        this.folders = folders;
+    LogRemoval(LogDirectories directories, StoreMetadata ledger, DeferredFileCleanup dying, NanoClock clock) {
+        this.directories = directories;
         this.ledger = ledger;
         this.dying = dying;
         this.clock = clock;
@@ -83,21 +83,21 @@ final class LogRemoval {
             if (ledger.hasOrphanedLog()) {
                 ledger.beginRun();
             }
-            for (final TopicPartition partition : folders.existing()) {
+            for (final TopicPartition partition : directories.existing()) {
                 // Nobody can open a folder without a topic, and nobody else would ask for it.
-                if (!folders.deleteUnfinished(partition) && folders.hasLostTopicId(partition)) {
-                    folders.moveAside(partition, STRAY);
+                if (!directories.deleteUnfinished(partition) && directories.hasLostTopicId(partition)) {
+                    directories.moveAside(partition, STRAY);
                 }
             }
         }
-        ledger.offsets().forgetAllBut(folders.existing());
-        for (final Path folder : folders.withEnding(DELETED)) {
-            wait(folder, List.of());
+        ledger.offsets().forgetAllBut(directories.existing());
+        for (final Path directory : directories.withEnding(DELETED)) {
+            wait(directory, List.of());
         }
     }
 
-    private void wait(Path folder, List<MappedFile> mappings) {
-        pending.put(folder, new Waiting(new ArrayList<>(mappings), clock.nanoTime()));
+    private void wait(Path directory, List<MappedFile> mappings) {
+        pending.put(directory, new Waiting(new ArrayList<>(mappings), clock.nanoTime()));
     }
 
     /**
@@ -112,8 +112,8 @@ final class LogRemoval {
      */
     synchronized boolean takeAway(TopicPartition partition, UUID topicId, @Nullable Log open, String suffix)
             throws IOException {
-        final boolean isPresent = folders.isPresent(partition, topicId);
-        if (!isPresent && (open == null || folders.existing().contains(partition))) {
+        final boolean isPresent = directories.isPresent(partition, topicId);
+        if (!isPresent && (open == null || directories.existing().contains(partition))) {
             return false;
         }
         // Before anything is done: from the first step on the folder is no cleanly closed one.
@@ -127,8 +127,8 @@ final class LogRemoval {
             }
         }
         // What was to be cut or deleted goes with the folder: a new log may have files of the same names.
-        final List<MappedFile> leased = dying.takeBelow(folders.folderOf(partition));
-        final Path renamed = isPresent ? folders.moveAside(partition, suffix) : null;
+        final List<MappedFile> leased = dying.takeBelow(directories.directoryOf(partition));
+        final Path renamed = isPresent ? directories.moveAside(partition, suffix) : null;
         ledger.forget(partition);
         if (renamed != null && suffix.equals(DELETED)) {
             wait(renamed, leased);
@@ -146,14 +146,14 @@ final class LogRemoval {
     private void keepOne(TopicPartition partition, UUID topicId, Path newest, List<MappedFile> leased) {
         try {
             Path kept = newest;
-            for (final Path other : folders.withEnding(REPLACED)) {
+            for (final Path other : directories.withEnding(REPLACED)) {
                 // A name that was too long for its ending does not tell the partition: such folders are all kept.
                 if (!other.equals(newest)
                         && other.getFileName().toString().startsWith(partition + ".")
-                        && folders.topicIdIn(other).equals(Optional.of(topicId))) {
-                    final boolean isBetter = folders.reachOf(other).compareTo(folders.reachOf(kept)) >= 0;
+                        && directories.topicIdIn(other).equals(Optional.of(topicId))) {
+                    final boolean isBetter = directories.reachOf(other).compareTo(directories.reachOf(kept)) >= 0;
                     final Path lesser = isBetter ? kept : other;
-                    wait(folders.markDeleted(lesser, REPLACED, DELETED), lesser.equals(newest) ? leased : List.of());
+                    wait(directories.markDeleted(lesser, REPLACED, DELETED), lesser.equals(newest) ? leased : List.of());
                     kept = isBetter ? other : kept;
                 }
             }
@@ -175,10 +175,10 @@ final class LogRemoval {
 
     private int deleteStrays(Set<UUID> topicIds, String ending) throws IOException {
         int count = 0;
-        for (final Path stray : folders.withEnding(ending)) {
-            final Optional<UUID> topicId = folders.topicIdIn(stray);
+        for (final Path stray : directories.withEnding(ending)) {
+            final Optional<UUID> topicId = directories.topicIdIn(stray);
             if (topicId.isPresent() && topicIds.contains(topicId.get())) {
-                wait(folders.markDeleted(stray, ending, DELETED), List.of());
+                wait(directories.markDeleted(stray, ending, DELETED), List.of());
                 count++;
             }
         }
@@ -207,7 +207,7 @@ final class LogRemoval {
                 forgetDurably();
             }
             try {
-                folders.deleteTree(next.getKey());
+                directories.deleteTree(next.getKey());
                 all.remove();
                 deleted++;
             } catch (final IOException e) {

@@ -7,9 +7,9 @@ import io.tidemark.log.recovery.ProducerSnapshot;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DiskReserve;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.LogView;
-import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.segment.SegmentWriter;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -30,15 +30,15 @@ final class LogState {
     /** Settings. */
     final LogConfig config;
     /** The folder. */
-    final SegmentFolder folder;
+    final SegmentDirectory folder;
     /** Files that wait for their last lease. */
-    final DyingFiles dying;
+    final DeferredFileCleanup dying;
     /** The store. */
-    final LogOwner owner;
+    final StoreCallbacks owner;
     /** The history's file. */
     final EpochHistory history;
     /** Whether the entries of the folder are durable. */
-    final FolderSync folderSync;
+    final DirectorySync directorySync;
     /** Held while forcing, truncating and closing. */
     final Object flushLock = new Object();
     /** Held while view and epochs are changed. */
@@ -46,7 +46,7 @@ final class LogState {
     /** What lies at or above may not be deleted. */
     final LongSupplier retentionLimit;
     /** What the store has for its logs. */
-    final LogHost host;
+    final StoreContext host;
     /** Measures waits. */
     final NanoClock clock;
     /** Wakes readers at the end. */
@@ -100,8 +100,8 @@ final class LogState {
     LogState(
             TopicPartition partition,
             LogConfig config,
-            SegmentFolder folder,
-            LogHost host,
+            SegmentDirectory folder,
+            StoreContext host,
             RecoveredLog recovered,
             LongSupplier retentionLimit) {
         this.partition = partition;
@@ -115,7 +115,7 @@ final class LogState {
         this.clock = host.clock().nanoClock();
         this.retentionLimit = retentionLimit;
         this.history = new EpochHistory(folder);
-        this.folderSync = new FolderSync(folder.fileSystem(), folder.directory());
+        this.directorySync = new DirectorySync(folder.fileSystem(), folder.directory());
         this.view = recovered.view();
         this.epochs = recovered.epochs();
         this.storedEpochs = recovered.epochsStored() ? recovered.epochs() : null;

@@ -6,7 +6,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.recovery.ReplicaMetadataFile;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DiskReserve;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.MappingCache;
 import java.io.Closeable;
 import java.io.IOException;
@@ -42,11 +42,11 @@ public final class LogStore implements AutoCloseable {
     private final Path directory;
     private final FileSystem fileSystem;
     private final Closeable lock;
-    private final DyingFiles dying = new DyingFiles();
-    private final LogFolders folders;
-    private final StoreLedger ledger;
+    private final DeferredFileCleanup dying = new DeferredFileCleanup();
+    private final LogDirectories directories;
+    private final StoreMetadata ledger;
     private final StoreLife life;
-    private final LogOpening opening;
+    private final LogLoader opening;
     private final DiskReserve reserve;
     private final StoreMaintenance maintenance;
     private final LogRemoval removal;
@@ -72,16 +72,16 @@ public final class LogStore implements AutoCloseable {
         this.fileSystem = fileSystem;
         this.lock = lock;
         final MappingCache cache = new MappingCache(config.mappingsMax(), config.indexMemoryBytes());
-        this.folders = new LogFolders(fileSystem, directory);
+        this.directories = new LogDirectories(fileSystem, directory);
         this.reserve = new DiskReserve(fileSystem, directory, config.reserveOn(fileSystem, directory));
-        this.ledger = new StoreLedger(
+        this.ledger = new StoreMetadata(
                 fileSystem, directory, config.checkpointInterval().toNanos(), epochClock, nanoClock);
         this.clock = ledger.clock();
         this.life = new StoreLife(fileSystem, ledger, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config.writersMax());
         this.owner = new StoreOwner(logs, ledger, writers);
-        this.opening = new LogOpening(fileSystem, folders, ledger, cache, new LogHost(owner, dying, reserve, clock));
-        this.removal = new LogRemoval(folders, ledger, dying, nanoClock);
+        this.opening = new LogLoader(fileSystem, directories, ledger, cache, new StoreContext(owner, dying, reserve, clock));
+        this.removal = new LogRemoval(directories, ledger, dying, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
         this.maintenance = new StoreMaintenance(
                 new StoreMaintenance.Parts(
@@ -337,7 +337,7 @@ public final class LogStore implements AutoCloseable {
      */
     public List<TopicPartition> existing() {
         try {
-            return folders.existing();
+            return directories.existing();
         } catch (final IOException e) {
             throw failed("data folder cannot be listed", e);
         }
@@ -352,7 +352,7 @@ public final class LogStore implements AutoCloseable {
      */
     public Optional<UUID> topicIdOf(TopicPartition tp) {
         try {
-            return folders.topicIdOf(tp);
+            return directories.topicIdOf(tp);
         } catch (final IOException e) {
             throw failed("topic id cannot be read: log=" + tp, e);
         }
@@ -367,7 +367,7 @@ public final class LogStore implements AutoCloseable {
      */
     public Optional<String> replicaMetadata(TopicPartition tp) {
         try {
-            return ReplicaMetadataFile.read(fileSystem, folders.folderOf(tp));
+            return ReplicaMetadataFile.read(fileSystem, directories.directoryOf(tp));
         } catch (final IOException e) {
             throw failed("replica metadata cannot be read: log=" + tp, e);
         }
@@ -386,8 +386,8 @@ public final class LogStore implements AutoCloseable {
         synchronized (maintenanceLock) {
             requireOpen();
             try {
-                if (folders.isPresent(tp, topicId)) {
-                    ReplicaMetadataFile.write(fileSystem, folders.folderOf(tp), text);
+                if (directories.isPresent(tp, topicId)) {
+                    ReplicaMetadataFile.write(fileSystem, directories.directoryOf(tp), text);
                 }
             } catch (final IOException e) {
                 throw failed("replica metadata cannot be saved: log=" + tp, e);
@@ -537,7 +537,7 @@ public final class LogStore implements AutoCloseable {
         requireOpen();
         try {
             ledger.beginRun();
-            ledger.offsets().writeHighWatermarks(hws, folders.existing());
+            ledger.offsets().writeHighWatermarks(hws, directories.existing());
         } catch (final IOException e) {
             throw failed("high watermarks cannot be checkpointed", e);
         }
@@ -590,7 +590,7 @@ public final class LogStore implements AutoCloseable {
         try {
             dying.finish();
             clock.observe();
-            ledger.close(folders.existing());
+            ledger.close(directories.existing());
         } catch (final IOException e) {
             problem = failed("data folder cannot be closed cleanly", e);
         }

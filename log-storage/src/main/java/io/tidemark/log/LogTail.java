@@ -96,7 +96,7 @@ public final class LogTail implements AutoCloseable {
     }
 
     private StorageException unreadable(InternalError cause) {
-        startAnew();
+        startAgain();
         return state.unreadable("offset=" + position, cause);
     }
 
@@ -198,7 +198,7 @@ public final class LogTail implements AutoCloseable {
             throw new IllegalStateException("tail is closed: log=" + state.partition + "; open another one");
         }
         if (sliceEnd > 0 && !slice.isOpen() && (isOutdated() || !slice.resume())) {
-            startAnew();
+            startAgain();
         }
         try {
             while (true) {
@@ -215,10 +215,10 @@ public final class LogTail implements AutoCloseable {
                 }
             }
         } catch (final MissingCodecException e) {
-            startAnew();
+            startAgain();
             throw e;
         } catch (final InvalidBatchException e) {
-            startAnew();
+            startAgain();
             throw slice.errorAt(openedAt, e);
         } catch (final InternalError e) {
             throw unreadable(e);
@@ -226,7 +226,7 @@ public final class LogTail implements AutoCloseable {
     }
 
     /** Has the next call read from the position on, so that nothing is passed over in silence after an error. */
-    private void startAnew() {
+    private void startAgain() {
         hasCursor = false;
         batchAt = 0;
         sliceEnd = 0;
@@ -250,7 +250,7 @@ public final class LogTail implements AutoCloseable {
         try {
             return state.transactions.isAborted(log, state.view.generation(), batch);
         } catch (final RuntimeException e) {
-            startAnew();
+            startAgain();
             throw e;
         }
     }

@@ -6,7 +6,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.LeaderEpochs;
-import io.tidemark.log.recovery.TruncationMark;
+import io.tidemark.log.recovery.TruncationMarker;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
@@ -113,7 +113,7 @@ final class LogTruncation {
     private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
         final FileSystem fileSystem = state.folder.fileSystem();
         // What is durable in a folder is not, as long as the folder may vanish.
-        state.folderSync.sync();
+        state.directorySync.sync();
         lowerNotes(view, kept, newEnd);
         final SegmentWriter writer = state.writer;
         if (writer != null) {
@@ -176,7 +176,7 @@ final class LogTruncation {
 
     private Segment markEnd(Segment split, int position, long newEnd) throws IOException {
         final Path mark = state.folder.path(split.baseOffset(), SegmentFileName.TRUNCATED);
-        new TruncationMark(newEnd, position).write(state.folder.fileSystem(), mark);
+        new TruncationMarker(newEnd, position).write(state.folder.fileSystem(), mark);
         return split.shortenedTo(position);
     }
 

@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import io.tidemark.log.recovery.ClockNote;
+import io.tidemark.log.recovery.ClockCheckpoint;
 import io.tidemark.log.retention.WallClockHistory;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
@@ -30,7 +30,7 @@ final class StoreClock {
      * @param last what was noted last
      * @param isMachineSame whether the machine has not been started anew since
      */
-    StoreClock(EpochClock epochClock, NanoClock nanoClock, ClockNote last, boolean isMachineSame) {
+    StoreClock(EpochClock epochClock, NanoClock nanoClock, ClockCheckpoint last, boolean isMachineSame) {
         this.epochClock = epochClock;
         this.nanoClock = nanoClock;
         startNs = nanoClock.nanoTime();
@@ -82,9 +82,9 @@ final class StoreClock {
      *
      * @return a note of this moment
      */
-    ClockNote note() {
+    ClockCheckpoint note() {
         final long nanoTime = nanoClock.nanoTime();
-        return new ClockNote(timeAt(nanoTime), nanoTime, wallClockHistory);
+        return new ClockCheckpoint(timeAt(nanoTime), nanoTime, wallClockHistory);
     }
 
     /**
@@ -94,7 +94,7 @@ final class StoreClock {
      * @param ageMaxMs how old it may be
      * @return true when it is older, or the wall clock was set since
      */
-    boolean isNoteDue(ClockNote last, long ageMaxMs) {
+    boolean isNoteDue(ClockCheckpoint last, long ageMaxMs) {
         return last.wallClock() != wallClockHistory || nowMs() - last.timeMs() >= ageMaxMs;
     }
 

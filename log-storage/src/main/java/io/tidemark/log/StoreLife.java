@@ -12,13 +12,13 @@ public final class StoreLife {
     /** Stands for an incarnation that is not there. */
     public static final long NO_INCARNATION = -1;
 
-    private final StoreLedger ledger;
+    private final StoreMetadata ledger;
     private final Path directory;
     private final Runnable requireOpen;
     private final FileSystem fileSystem;
     private volatile MetadataCheckpoint metadataCheckpoint;
 
-    StoreLife(FileSystem fileSystem, StoreLedger ledger, Path directory, Runnable requireOpen) throws IOException {
+    StoreLife(FileSystem fileSystem, StoreMetadata ledger, Path directory, Runnable requireOpen) throws IOException {
         this.fileSystem = fileSystem;
         this.ledger = ledger;
         this.directory = directory;

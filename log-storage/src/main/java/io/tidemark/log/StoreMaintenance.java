@@ -1,7 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.segment.DiskReserve;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,8 +29,8 @@ final class StoreMaintenance {
             OpenWriters writers,
             DiskReserve reserve,
             StoreRetention retention,
-            DyingFiles dying,
-            StoreLedger ledger,
+            DeferredFileCleanup dying,
+            StoreMetadata ledger,
             LogRemoval removal,
             StoreScrubber scrubber) {}
 

@@ -6,12 +6,12 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /** How the logs of a store call back. Any thread. */
-final class StoreOwner implements LogOwner {
+final class StoreOwner implements StoreCallbacks {
     private final OpenLogs logs;
-    private final StoreLedger ledger;
+    private final StoreMetadata ledger;
     private final OpenWriters writers;
     private volatile Consumer<Log> ownerWorkListener = log -> {};
-    private volatile BiPredicate<Log, CorruptLogException> damageListener = (log, damage) -> true;
+    private volatile BiPredicate<Log, CorruptLogException> damageListener = (log, corruption) -> true;
 
     /**
      * The callbacks of a store.
@@ -20,7 +20,7 @@ final class StoreOwner implements LogOwner {
      * @param ledger of the store
      * @param writers bounds the open writers
      */
-    StoreOwner(OpenLogs logs, StoreLedger ledger, OpenWriters writers) {
+    StoreOwner(OpenLogs logs, StoreMetadata ledger, OpenWriters writers) {
         this.logs = logs;
         this.ledger = ledger;
         this.writers = writers;
@@ -81,8 +81,8 @@ final class StoreOwner implements LogOwner {
     }
 
     @Override
-    public boolean mustFail(Log log, CorruptLogException damage) {
-        return damageListener.test(log, damage);
+    public boolean mustFail(Log log, CorruptLogException corruption) {
+        return damageListener.test(log, corruption);
     }
 
     @Override

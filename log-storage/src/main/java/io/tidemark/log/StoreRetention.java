@@ -14,7 +14,7 @@ import org.agrona.collections.LongArrayList;
  * then deletes. On a full disk it deletes first. Owned by the maintenance thread.
  */
 final class StoreRetention {
-    private final StoreOffsets offsets;
+    private final OffsetCheckpoints offsets;
     private final long intervalMs;
     private final long bytesMax;
     private long lastMs;
@@ -32,7 +32,7 @@ final class StoreRetention {
      * @param config of the store
      * @param nowMs the time
      */
-    StoreRetention(StoreOffsets offsets, LogStoreConfig config, long nowMs) {
+    StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, long nowMs) {
         this.offsets = offsets;
         this.intervalMs = config.retentionInterval().toMillis();
         this.bytesMax = config.bytesMax();

@@ -91,9 +91,9 @@ final class StoreScrubber {
         creditBytes -= next;
         bytes.addAndGet(next);
         try {
-            final CorruptLogException damage = scrubber.next();
-            if (damage != null) {
-                current.log.fail(scrubber.segment(), damage);
+            final CorruptLogException corruption = scrubber.next();
+            if (corruption != null) {
+                current.log.fail(scrubber.segment(), corruption);
                 reading = null;
             }
         } catch (final IOException e) {

@@ -20,18 +20,18 @@ class AbandonTest {
     private static final UUID TOPIC_ID = new UUID(1, 2);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     // Nothing was forced or marked, but the machine lives on: the records are there, and the stop was not a clean one.
     @Test
-    void shouldFindTheRecordsAndNoCleanStopWhenTheFolderWasAbandoned() {
-        LogStore abandoned = LogStore.open(folder, LogStoreConfig.defaults());
+    void shouldFindTheRecordsAndNoCleanStopWhenTheDirectoryWasAbandoned() {
+        LogStore abandoned = LogStore.open(directory, LogStoreConfig.defaults());
         abandoned.life().beginIncarnation(1);
         append(abandoned.openLog(NAME, TOPIC_ID, LogConfig.defaults()), 0, "a", "b");
         abandoned.abandon();
         abandoned.close();
 
-        try (LogStore store = LogStore.open(folder, LogStoreConfig.defaults())) {
+        try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertFalse(store.wasCleanlyStopped());
             assertEquals(1, store.life().beginIncarnation(2));
             Log log = store.openLog(NAME, TOPIC_ID, LogConfig.defaults());
@@ -62,7 +62,7 @@ class AbandonTest {
 
     // F05: a copy of the folder that was made some lives ago is brought back. It looks whole, and is not.
     @Test
-    void shouldNotCountAsIntactWhenTheFolderMissedLives() {
+    void shouldNotCountAsIntactWhenTheDirectoryMissedLives() {
         FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot");
         try (LogStore store = open(disk)) {
@@ -77,6 +77,6 @@ class AbandonTest {
     }
 
     private LogStore open(FaultyFileSystem disk) {
-        return LogStore.open(folder, LogStoreConfig.defaults(), disk, () -> 0, System::nanoTime);
+        return LogStore.open(directory, LogStoreConfig.defaults(), disk, () -> 0, System::nanoTime);
     }
 }

@@ -26,7 +26,7 @@ class AllocationTest {
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private long allocated() {
         return threads.getThreadAllocatedBytes(Thread.currentThread().getId());
@@ -55,7 +55,7 @@ class AllocationTest {
                     .indexIntervalBytes(Integer.MAX_VALUE)
                     .timestampType(type)
                     .build();
-            try (Log log = Log.open(folder.resolve(type.name()), config)) {
+            try (Log log = Log.open(directory.resolve(type.name()), config)) {
                 final BatchBuilder batch = batch();
                 append(log, batch);
                 log.maintain();
@@ -76,7 +76,7 @@ class AllocationTest {
                 .indexIntervalBytes(Integer.MAX_VALUE)
                 .build();
         final BatchBuilder large = largeBatch();
-        try (Log log = Log.open(folder, config)) {
+        try (Log log = Log.open(directory, config)) {
             for (int i = 0; i < 8000; i++) {
                 log.append(large.buffer(), 0, large.length(), 0);
             }
@@ -107,7 +107,7 @@ class AllocationTest {
                 .indexIntervalBytes(1)
                 .retentionBytes(4 << 20)
                 .build();
-        try (LogStore store = LogStore.open(folder, settings)) {
+        try (LogStore store = LogStore.open(directory, settings)) {
             final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), config);
             final BatchBuilder batch = batch();
             appendMaintained(store, log, batch);
@@ -145,7 +145,7 @@ class AllocationTest {
                 .segmentBytes(1 << 20)
                 .retentionBytes(1 << 20)
                 .build();
-        try (LogStore store = LogStore.open(folder, settings)) {
+        try (LogStore store = LogStore.open(directory, settings)) {
             final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), config);
             final BatchBuilder large = largeBatch();
             roll(store, log, large);
@@ -175,7 +175,7 @@ class AllocationTest {
                 .checkpointInterval(Duration.ZERO)
                 .build();
         final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
-        try (LogStore store = LogStore.open(folder, settings)) {
+        try (LogStore store = LogStore.open(directory, settings)) {
             for (int i = 0; i < 5; i++) {
                 final Log log = store.openLog(new TopicPartition("orders", i), new UUID(1, 1), config);
                 append(log, batch());
@@ -199,7 +199,7 @@ class AllocationTest {
     // Slices, views, checksums, records and headers.
     @Test
     void shouldScanWithoutGarbage() {
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             append(log, batch());
             final LogSlice slice = new LogSlice();
             final RecordBatch view = new RecordBatch();

@@ -115,7 +115,7 @@ class BatchContentTest {
 
     // Control and transactional bits come out as they went in, and Kafka sees the same.
     @Test
-    void shouldCarryControlAndTransactionalBits(@TempDir Path folder) {
+    void shouldCarryControlAndTransactionalBits(@TempDir Path directory) {
         final BatchBuilder builder = new BatchBuilder(1000).transactional(true);
         builder.append(7, null, bytes("in a transaction"));
         builder.build(12, (short) 3, 5);
@@ -130,7 +130,7 @@ class BatchContentTest {
             builder.append(record.timestamp(), remaining(record.key()), remaining(record.value()));
         }
         builder.build(12, (short) 3, -1);
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             final UnsafeBuffer theirs = new UnsafeBuffer(array(marker));
             log.append(theirs, 0, theirs.capacity(), 0);
             log.append(builder.buffer(), 0, builder.length(), 0);
@@ -161,7 +161,7 @@ class BatchContentTest {
     // The time of the append: greatest timestamp, attribute bit and checksum change as Kafka changes them, nothing else
     // does, and the caller's bytes stay as they were.
     @Test
-    void shouldStampTheTimeOfTheAppendAsKafkaDoes(@TempDir Path folder) {
+    void shouldStampTheTimeOfTheAppendAsKafkaDoes(@TempDir Path directory) {
         final LogConfig config = LogConfig.builder()
                 .timestampType(io.tidemark.log.TimestampType.APPEND_TIME)
                 .build();
@@ -175,7 +175,7 @@ class BatchContentTest {
         kafka.setMaxTimestamp(TimestampType.LOG_APPEND_TIME, 123_456);
         kafka.setLastOffset(1);
         kafka.setPartitionLeaderEpoch(5);
-        try (LogStore store = new TestClock(123_456).store(folder);
+        try (LogStore store = new TestClock(123_456).store(directory);
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
             for (final UnsafeBuffer memory :
                     List.of(new UnsafeBuffer(given), new UnsafeBuffer(direct(given), 0, given.length))) {
@@ -196,9 +196,9 @@ class BatchContentTest {
                 assertEquals(123_456, records.timestamp());
                 // A batch that says so already is refused: only the leader knows its time.
                 final UnsafeBuffer stamped = new UnsafeBuffer(stored);
-                final InvalidBatchException refused =
+                final InvalidBatchException rejected =
                         assertThrows(InvalidBatchException.class, () -> log.append(stamped, 0, stamped.capacity(), 5));
-                assertTrue(String.valueOf(refused.getMessage()).contains("field=attributes"), refused.getMessage());
+                assertTrue(String.valueOf(rejected.getMessage()).contains("field=attributes"), rejected.getMessage());
                 // A follower keeps what its leader stamped.
                 stamped.putLong(0, 4, ByteOrder.BIG_ENDIAN);
                 assertEquals(6, log.appendReplicated(stamped, 0, stamped.capacity(), 5));
@@ -213,7 +213,7 @@ class BatchContentTest {
 
     // What a builder refuses at once, each with its limit.
     @Test
-    void shouldRefuseWhatNoBatchMayHold() {
+    void shouldRejectWhatNoBatchMayHold() {
         final BatchBuilder builder = new BatchBuilder(200);
         assertThrows(IllegalStateException.class, () -> builder.build(-1, (short) -1, -1));
         assertThrows(IllegalArgumentException.class, () -> builder.append(-2, null, bytes("v")));
@@ -275,14 +275,14 @@ class BatchContentTest {
 
     // Each field of a record in turn says what cannot be; the checksum is right. A leader refuses and names the field.
     @Test
-    void shouldNameTheFieldThatIsWrong(@TempDir Path folder) {
+    void shouldNameTheFieldThatIsWrong(@TempDir Path directory) {
         final BatchBuilder builder = new BatchBuilder(1000);
         builder.append(5, bytes("key"), bytes("value"), new RecordHeaders().add("h", bytes("x")));
         builder.build(-1, (short) -1, -1);
         final byte[] good = built(builder);
         // length, attributes, timestampDelta, offsetDelta, keyLength "key", valueLength "value", headers, ...
         final List<String> problems = new ArrayList<>();
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             for (final int[] change : new int[][] {
                 {61, 1, 0},
                 {61, 0x7e, 0},
@@ -309,10 +309,10 @@ class BatchContentTest {
                 crc.update(bad, 21, bad.length - 21);
                 final UnsafeBuffer batch = new UnsafeBuffer(bad);
                 batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
-                final InvalidBatchException refused = assertThrows(
+                final InvalidBatchException rejected = assertThrows(
                         InvalidBatchException.class, () -> log.append(batch, 0, bad.length, 0), "byte " + change[0]);
                 problems.add(
-                        change[0] + " " + String.valueOf(refused.getMessage()).replaceAll(": log=.*", ""));
+                        change[0] + " " + String.valueOf(rejected.getMessage()).replaceAll(": log=.*", ""));
             }
             assertEquals(0, log.logEndOffset());
         }

@@ -80,9 +80,9 @@ class BatchFormatTest {
 
     // D-03: every single flipped byte is met by an exception of ours or by an unchanged log, never by anything else.
     @Test
-    void shouldRefuseEveryFlippedByte(@TempDir Path folder) {
+    void shouldRejectEveryFlippedByte(@TempDir Path directory) {
         final UnsafeBuffer good = TestBatches.batch("one", "two", "three");
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             for (int i = 8; i < good.capacity(); i++) {
                 final byte[] flipped = new byte[good.capacity()];
                 good.getBytes(0, flipped);
@@ -101,25 +101,25 @@ class BatchFormatTest {
 
     // The limit of a batch's size, at it and past it.
     @Test
-    void shouldRefuseABatchPastTheLimit(@TempDir Path folder) {
+    void shouldRejectABatchPastTheLimit(@TempDir Path directory) {
         final UnsafeBuffer batch = TestBatches.batch("x".repeat(3000));
         final int size = batch.capacity();
         final LogConfig exact =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size).build();
-        try (Log log = Log.open(folder.resolve("exact"), exact)) {
+        try (Log log = Log.open(directory.resolve("exact"), exact)) {
             assertEquals(0, log.append(batch, 0, size, 0));
             assertEquals(1, log.append(batch, 0, size, 0));
         }
         final LogConfig less =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size - 1).build();
-        try (Log log = Log.open(folder.resolve("less"), less)) {
+        try (Log log = Log.open(directory.resolve("less"), less)) {
             assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, size, 0));
         }
     }
 
     // A direct byte buffer that begins somewhere is summed at the right place.
     @Test
-    void shouldHonourWhereABufferBegins(@TempDir Path folder) {
+    void shouldHonourWhereABufferBegins(@TempDir Path directory) {
         final UnsafeBuffer batch = TestBatches.batch("direct");
         final ByteBuffer direct = ByteBuffer.allocateDirect(1000);
         final UnsafeBuffer shifted = new UnsafeBuffer(direct, 100, 800);
@@ -127,7 +127,7 @@ class BatchFormatTest {
         final byte[] array = new byte[1000];
         final UnsafeBuffer inArray = new UnsafeBuffer(array, 10, 900);
         inArray.putBytes(3, batch, 0, batch.capacity());
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             assertEquals(0, log.append(shifted, 50, batch.capacity(), 0));
             assertEquals(1, log.append(inArray, 3, batch.capacity(), 0));
             assertEquals(2, TestBatches.records(log, 0).size());

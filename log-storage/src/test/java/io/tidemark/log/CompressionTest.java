@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 /** Every codec: Kafka reads what we write and we read what Kafka writes; hostile bytes; a missing library. */
 class CompressionTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     /** A batch that takes several blocks of any codec, and is well compressible. */
     private static BatchBuilder large(Compression compression) {
@@ -134,7 +134,7 @@ class CompressionTest {
         final byte[] bytes = array(kafka.buffer());
         final List<String> expected = linesOfKafka(bytes);
         assertEquals(300, expected.size());
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             // Appending as leader opens the batch and checks its records.
             log.append(new UnsafeBuffer(bytes), 0, bytes.length, 0);
             log.forEachBatch(0, 300, batch -> {
@@ -170,14 +170,14 @@ class CompressionTest {
     // A bomb: 8 MiB of zeros where 1 MiB is allowed.
     @ParameterizedTest
     @EnumSource(value = Compression.class, mode = Mode.EXCLUDE, names = "NONE")
-    void shouldRefuseABomb(Compression compression) {
+    void shouldRejectABomb(Compression compression) {
         final BatchBuilder builder = new BatchBuilder((8 << 20) + 1000).compression(compression);
         builder.append(1, null, new byte[8 << 20]);
         builder.build(-1, (short) -1, -1);
         final Decompressor opener = new Decompressor(0, 1 << 20);
-        final InvalidBatchException refused =
+        final InvalidBatchException rejected =
                 assertThrows(InvalidBatchException.class, () -> opener.open(builder.buffer(), 0, builder.length()));
-        assertTrue(String.valueOf(refused.getMessage()).contains("decompressedBytesMax=1048576"), refused.getMessage());
+        assertTrue(String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=1048576"), rejected.getMessage());
         final int exact = (8 << 20) + 13;
         assertEquals(exact, new Decompressor(0, exact).open(builder.buffer(), 0, builder.length()));
         final Decompressor less = new Decompressor(0, exact - 1);
@@ -186,7 +186,7 @@ class CompressionTest {
 
     // The limit that leader and reader share: 64 MiB, whatever the size of the batch.
     @Test
-    void shouldRefuseABombAsLeaderAndAsReader() {
+    void shouldRejectABombAsLeaderAndAsReader() {
         // What stands in front of the value and behind it takes 13 bytes.
         final byte[] most = new byte[Compression.DECOMPRESSED_BYTES_MAX - 13];
         final BatchBuilder builder = new BatchBuilder(most.length + 1000).compression(Compression.ZSTD);
@@ -194,7 +194,7 @@ class CompressionTest {
         builder.build(-1, (short) -1, -1);
         final RecordBatch batch = new RecordBatch().wrap(builder.buffer(), 0, builder.length());
         assertTrue(batch.records().next());
-        try (Log log = Log.open(folder.resolve("exact"), LogConfig.defaults())) {
+        try (Log log = Log.open(directory.resolve("exact"), LogConfig.defaults())) {
             assertEquals(0, log.append(builder.buffer(), 0, builder.length(), 0));
         }
         builder.reset();
@@ -202,10 +202,10 @@ class CompressionTest {
         builder.build(-1, (short) -1, -1);
         batch.wrap(builder.buffer(), 0, builder.length());
         assertTrue(batch.sizeInBytes() < 100_000);
-        final InvalidBatchException refused = assertThrows(InvalidBatchException.class, batch::records);
+        final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, batch::records);
         assertTrue(
-                String.valueOf(refused.getMessage()).contains("decompressedBytesMax=67108864"), refused.getMessage());
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+                String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=67108864"), rejected.getMessage());
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             assertThrows(InvalidBatchException.class, () -> log.append(builder.buffer(), 0, builder.length(), 0));
             assertEquals(0, log.logEndOffset());
         }
@@ -226,7 +226,7 @@ class CompressionTest {
         final byte[] good = built(builder);
         final Decompressor opener = new Decompressor(0, 1 << 20);
         final RecordBatch view = new RecordBatch();
-        int refused = 0;
+        int rejected = 0;
         for (int run = 0; run < 3000; run++) {
             final byte[] bad = good.clone();
             for (int i = random.nextInt(3); i >= 0; i--) {
@@ -242,11 +242,11 @@ class CompressionTest {
                     assertTrue(records.valueLength() < 20_000);
                 }
             } catch (final InvalidBatchException e) {
-                refused++;
+                rejected++;
                 assertFalse(String.valueOf(e.getMessage()).isEmpty());
             }
         }
-        assertTrue(refused > 1000, "refused " + refused);
+        assertTrue(rejected > 1000, "refused " + rejected);
     }
 
     // A block of snappy that claims 1 GiB: nothing is reserved for it, and the field and the codec are named.
@@ -260,14 +260,14 @@ class CompressionTest {
         batch.putLong(0x82534e4150505900L).putInt(1).putInt(1).putInt(6);
         batch.put(new byte[] {(byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, 4, 0});
         final RecordBatch view = new RecordBatch().wrap(new UnsafeBuffer(bytes), 0, bytes.length);
-        final InvalidBatchException refused = assertThrows(InvalidBatchException.class, view::records);
-        assertTrue(String.valueOf(refused.getMessage()).contains("field=records, codec=snappy"), refused.getMessage());
+        final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, view::records);
+        assertTrue(String.valueOf(rejected.getMessage()).contains("field=records, codec=snappy"), rejected.getMessage());
     }
 
     // A leader opens what it is given: a compressed batch whose records contradict its header is refused.
     @ParameterizedTest
     @EnumSource(value = Compression.class, mode = Mode.EXCLUDE, names = "NONE")
-    void shouldRefuseACompressedBatchWithWrongRecords(Compression compression) {
+    void shouldRejectACompressedBatchWithWrongRecords(Compression compression) {
         final BatchBuilder builder = large(compression);
         final byte[] bytes = built(builder);
         final UnsafeBuffer batch = new UnsafeBuffer(bytes);
@@ -275,10 +275,10 @@ class CompressionTest {
         final CRC32C crc = new CRC32C();
         crc.update(bytes, 21, bytes.length - 21);
         batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
-            final InvalidBatchException refused =
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
+            final InvalidBatchException rejected =
                     assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, bytes.length, 0));
-            assertTrue(String.valueOf(refused.getMessage()).contains("field=maxTimestamp"), refused.getMessage());
+            assertTrue(String.valueOf(rejected.getMessage()).contains("field=maxTimestamp"), rejected.getMessage());
         }
     }
 
@@ -319,7 +319,7 @@ class CompressionTest {
                         "-cp",
                         classPath,
                         WithoutLibraries.class.getName(),
-                        folder.toString())
+                        directory.toString())
                 .redirectErrorStream(true)
                 .start();
         final List<String> lines = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)

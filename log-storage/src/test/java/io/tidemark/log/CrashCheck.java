@@ -72,7 +72,7 @@ final class CrashCheck {
             store.maintain();
             assertEquals(0, store.pendingRemovals(), what);
         } catch (final RuntimeException e) {
-            throw new AssertionError(what + ", files=" + Folders.describe(image.disk(), image.directory()), e);
+            throw new AssertionError(what + ", files=" + Directories.describe(image.disk(), image.directory()), e);
         }
         try (LogStore store = CrashScript.open(image.directory(), image.fileSystem(2))) {
             assertTrue(store.wasCleanlyStopped(), what);
@@ -212,7 +212,7 @@ final class CrashCheck {
                     () -> what + ", folder=" + name);
         }
         final String names =
-                Folders.describe(image.disk(), image.directory().resolve(CrashScript.PARTITION.toString()));
+                Directories.describe(image.disk(), image.directory().resolve(CrashScript.PARTITION.toString()));
         for (final String suffix : List.of(".tmp", ".deleted", ".truncated")) {
             assertFalse(names.contains(suffix), () -> what + ", files=" + names);
         }

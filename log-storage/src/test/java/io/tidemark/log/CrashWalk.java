@@ -87,13 +87,13 @@ final class CrashWalk {
         final String what = "seed=" + seed + ", step=" + step + " " + stepName(fileSystem, step);
         for (final CrashCheck.Image image : images(disk, fileSystem, step, what)) {
             final Path kept = Path.of("/kept");
-            Folders.copy(disk, image.directory(), kept);
+            Directories.copy(disk, image.directory(), kept);
             CrashCheck.check(script, image);
             if (image.what().endsWith("image 0") || (image.what().endsWith("process died") && step % 5 == 0)) {
                 secondCrashes(script, new CrashCheck.Image(disk, kept, image.boot(), image.what()), step);
             }
-            Folders.deleteAll(disk, image.directory());
-            Folders.deleteAll(disk, kept);
+            Directories.deleteAll(disk, image.directory());
+            Directories.deleteAll(disk, kept);
             images.incrementAndGet();
         }
         powerFailuresAfterDeath(steps, step, what);
@@ -141,7 +141,7 @@ final class CrashWalk {
             throws IOException {
         final List<CrashCheck.Image> result = new ArrayList<>();
         final Path live = Path.of("/live");
-        Folders.copy(disk, DATA, live);
+        Directories.copy(disk, DATA, live);
         result.add(new CrashCheck.Image(disk, live, "boot-1", what + ", process died"));
         final Path durable = Path.of("/durable");
         fileSystem.writeDurableImage(DATA, durable);
@@ -158,17 +158,17 @@ final class CrashWalk {
     private void secondCrashes(CrashScript script, CrashCheck.Image image, long step) throws IOException {
         final FileSystem disk = image.disk();
         final Path first = Path.of("/first");
-        Folders.copy(disk, image.directory(), first);
+        Directories.copy(disk, image.directory(), first);
         final FaultyFileSystem whole = image.fileSystem(0);
         recover(script, first, whole);
-        Folders.deleteAll(disk, first);
+        Directories.deleteAll(disk, first);
         final long count = whole.calls();
         final SplittableRandom random = new SplittableRandom(seed * 7 + step);
         final long visited = Math.min(secondCrashes, count);
         for (long i = 1; i <= visited; i++) {
             final long at = visited == count ? i : 1 + random.nextLong(count);
             final Path again = Path.of("/again");
-            Folders.copy(disk, image.directory(), again);
+            Directories.copy(disk, image.directory(), again);
             final FaultyFileSystem fileSystem = image.fileSystem(seed + at);
             fileSystem.crashAt(at);
             try {
@@ -179,14 +179,14 @@ final class CrashWalk {
             }
             final String what = image.what() + ", then recovery stopped at step " + at;
             final Path live = Path.of("/again-live");
-            Folders.copy(disk, again, live);
+            Directories.copy(disk, again, live);
             CrashCheck.check(script, new CrashCheck.Image(disk, live, image.boot(), what + ", process died", true));
             final Path power = Path.of("/again-power");
             fileSystem.writePowerFailureImage(again, power, seed + step * 13 + at);
             CrashCheck.check(script, new CrashCheck.Image(disk, power, "boot-3", what + ", power failed", true));
-            Folders.deleteAll(disk, again);
-            Folders.deleteAll(disk, live);
-            Folders.deleteAll(disk, power);
+            Directories.deleteAll(disk, again);
+            Directories.deleteAll(disk, live);
+            Directories.deleteAll(disk, power);
             secondPoints.incrementAndGet();
         }
     }

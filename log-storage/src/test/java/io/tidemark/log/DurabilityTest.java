@@ -211,7 +211,7 @@ class DurabilityTest {
     // ST-07: many threads append, and one of their writes fails half way while the others wait for their turn. All of
     // them are refused, and all who come later; readers never see more than what was good before.
     @Test
-    void shouldRefuseAllWhoWaitWhileAWriteFails() throws InterruptedException {
+    void shouldRejectAllWhoWaitWhileAWriteFails() throws InterruptedException {
         final AtomicBoolean isStalling = new AtomicBoolean();
         final StalledFileSystem stalled = new StalledFileSystem(
                 fileSystem,
@@ -265,7 +265,7 @@ class DurabilityTest {
     // ST-08: no force after a failed one counts for the same bytes; the next opening writes them anew before anything
     // is promised of them, in the same process or in the next one.
     @Test
-    void shouldWriteAnewWhatAFailedForceMayHaveDropped() throws IOException {
+    void shouldWriteAgainWhatAFailedForceMayHaveDropped() throws IOException {
         final LogConfig config = small(LogDurability.PAGE_CACHE).build();
         LogStore store = open(folder);
         Log log = store.openLog(ORDERS, TOPIC, config);
@@ -308,7 +308,7 @@ class DurabilityTest {
                 append(log, 0, value(i));
                 log.flush();
             }
-            final String files = Folders.describe(folder.resolve(ORDERS.toString()));
+            final String files = Directories.describe(folder.resolve(ORDERS.toString()));
             assertTrue(files.split("\\.log", -1).length > 3, files);
             fileSystem.writeDurableImage(folder, image);
         }

@@ -66,7 +66,7 @@ class EpochFileTest {
                 "0\n2\n1 0\n4 44\n".getBytes(StandardCharsets.UTF_8));
         for (int i = 0; i < 2 * contents.size(); i++) {
             final Path image = disk.resolve("image-" + i);
-            Folders.copy(i % 2 == 0 ? disk.resolve("lost") : whole, image);
+            Directories.copy(i % 2 == 0 ? disk.resolve("lost") : whole, image);
             Files.write(image.resolve(CrashScript.PARTITION.toString()).resolve(FILE), contents.get(i / 2));
             for (int start = 0; start < 2; start++) {
                 final FaultyFileSystem rebooted = new FaultyFileSystem(2);

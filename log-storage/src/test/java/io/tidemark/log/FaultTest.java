@@ -43,7 +43,7 @@ class FaultTest {
     private final long seed = Long.getLong(SEED, 20_261_201L);
 
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path directory;
 
     private static void script(CrashScript script) {
         script.beginIncarnation(1);
@@ -109,12 +109,12 @@ class FaultTest {
         final CrashScript script = new CrashScript(DATA, fileSystem, SMALL);
         fileSystem.startTrace();
         fileSystem.failAt(step, failure);
-        String refused = "nothing";
+        String rejected = "nothing";
         try {
             script.run(steps);
         } catch (final StorageException e) {
-            refused = String.valueOf(e.getMessage());
-            assertTrue(refused.contains("; "), refused);
+            rejected = String.valueOf(e.getMessage());
+            assertTrue(rejected.contains("; "), rejected);
         }
         assertFalse(fileSystem.isFaultPending());
         fileSystem.heal();
@@ -122,7 +122,7 @@ class FaultTest {
                 .filter(line -> line.startsWith(step + " "))
                 .findFirst()
                 .orElseThrow();
-        checkAfterFault(script, disk, fileSystem, "seed=" + seed + ", step=" + call + ", refused: " + refused);
+        checkAfterFault(script, disk, fileSystem, "seed=" + seed + ", step=" + call + ", refused: " + rejected);
     }
 
     /** The folder is opened again by the same machine; what is forced then survives a power failure. */
@@ -146,7 +146,7 @@ class FaultTest {
                 assertEquals(found, CrashCheck.checkedLines(recovered, image.what()), image.what());
             }
         } catch (final StorageException e) {
-            throw new AssertionError(what + ", files=" + Folders.describe(disk, DATA), e);
+            throw new AssertionError(what + ", files=" + Directories.describe(disk, DATA), e);
         }
     }
 
@@ -172,7 +172,7 @@ class FaultTest {
     @Test
     void shouldNotBelieveAForceAfterAFailedOne() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             TestBatches.append(log, 0, "a");
             fileSystem.failNth(Call.FORCE, named(".log"), 1, new IOException("Input/output error"));
@@ -187,7 +187,7 @@ class FaultTest {
             // What was stored can still be read.
             assertEquals(List.of("0@0=a"), TestBatches.records(log, 0));
         }
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             assertFalse(store.wasCleanlyStopped());
         }
     }
@@ -197,7 +197,7 @@ class FaultTest {
     @Test
     void shouldGoOnWhenOthersHadFilledTheDisk() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        final Path data = folder.resolve("data");
+        final Path data = directory.resolve("data");
         final List<String> lines;
         try (LogStore store = CrashScript.open(data, fileSystem)) {
             store.life().beginIncarnation(3);
@@ -219,12 +219,12 @@ class FaultTest {
             final long end = log.logEndOffset();
             store.maintain();
             log.flush();
-            final List<Executable> refused = List.of(
+            final List<Executable> rejected = List.of(
                     () -> log.deleteRecordsBefore(2),
                     () -> log.truncateTo(25),
                     () -> store.checkpointHighWatermarks(Map.of(CrashScript.PARTITION, 31L)),
                     () -> store.life().recordControllerEpoch(5));
-            for (final Executable each : refused) {
+            for (final Executable each : rejected) {
                 assertThrows(DiskFullException.class, each);
             }
             assertEquals(0, log.logStartOffset());
@@ -255,7 +255,7 @@ class FaultTest {
 
     /** What was deleted without a note does not come back. */
     private void checkAfterPowerFailure(FaultyFileSystem fileSystem, Path data, Log log) throws IOException {
-        final Path power = folder.resolve("power");
+        final Path power = directory.resolve("power");
         fileSystem.writeDurableImage(data, power);
         final FaultyFileSystem after = new FaultyFileSystem();
         after.reboot("boot-2");
@@ -271,7 +271,7 @@ class FaultTest {
     @Test
     void shouldCloseALogOnAFullDisk() {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             for (int i = 0; i < 30; i++) {
                 TestBatches.append(log, i / 10, "value-" + i + "z".repeat(400));
@@ -284,7 +284,7 @@ class FaultTest {
             final Log again = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             assertEquals(lines, CrashCheck.checkedLines(again, "reopened"));
         }
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             assertTrue(store.wasCleanlyStopped());
         }
     }
@@ -293,7 +293,7 @@ class FaultTest {
     @Test
     void shouldRecoverAfterAStartWithoutSpace() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        final Path data = folder.resolve("data");
+        final Path data = directory.resolve("data");
         final LogStore killed = CrashScript.open(data, fileSystem);
         final Log log = killed.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
         for (int i = 0; i < 20; i++) {
@@ -321,7 +321,7 @@ class FaultTest {
     @Test
     void shouldFailOnlyTheLogWhoseMappingFaults() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             final Log other = store.openLog(OTHER, CrashScript.TOPIC, SMALL);
             for (int i = 0; i < 20; i++) {
@@ -348,7 +348,7 @@ class FaultTest {
     @Test
     void shouldFailWhenAMappingFaultsInAForce() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             TestBatches.append(log, 0, "one");
             fileSystem.failNth(Call.FORCE, named(".log"), 1, new InternalError("a fault occurred"));
@@ -362,14 +362,14 @@ class FaultTest {
     @Test
     void shouldReportWhatCannotBeRead() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             for (int i = 0; i < 20; i++) {
                 TestBatches.append(log, 0, "z".repeat(400));
             }
             store.maintain();
         }
-        try (LogStore store = CrashScript.open(folder.resolve("data"), fileSystem)) {
+        try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             fileSystem.failAll(Call.OPEN, named(".log"), new IOException("Too many open files"));
             final StorageException error = assertThrows(StorageException.class, () -> TestBatches.records(log, 0));

@@ -39,7 +39,7 @@ class FormatDocumentTest {
     private long end;
 
     @BeforeEach
-    void writeFolder() {
+    void writeDirectory() {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(2048)

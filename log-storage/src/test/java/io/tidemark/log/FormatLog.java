@@ -43,14 +43,14 @@ record FormatLog(long start, long end, List<String> records) {
      * @return null when there is no such log
      */
     static @Nullable FormatLog read(Path data, String name, List<String> machine) throws IOException {
-        final Path folder = data.resolve(name);
-        final Path metadata = folder.resolve("partition.metadata");
+        final Path directory = data.resolve(name);
+        final Path metadata = directory.resolve("partition.metadata");
         if (!Files.exists(metadata)
                 || !Files.readString(metadata).matches("version: 0\ntopic_id: [A-Za-z0-9_-]{22}\n?")) {
             return null;
         }
         final Stop stop = stopOf(data, name, machine);
-        final List<Segment> segments = segmentsOf(folder);
+        final List<Segment> segments = segmentsOf(directory);
         requireAll(data, name, stop);
         final long noted = offsetOf(FormatReader.sealedIfGood(data.resolve("tidemark.log-starts")), name);
         if (segments.isEmpty()) {
@@ -89,9 +89,9 @@ record FormatLog(long start, long end, List<String> records) {
         return new Stop(false, hasEnded && !isRecovered(data.resolve(name), machine));
     }
 
-    private static boolean isRecovered(Path folder, List<String> machine) throws IOException {
+    private static boolean isRecovered(Path directory, List<String> machine) throws IOException {
         return List.of("version=1", "bootId=" + machine.get(0), "mountId=" + machine.get(1))
-                .equals(FormatReader.sealedIfGood(folder.resolve("tidemark.recovered")));
+                .equals(FormatReader.sealedIfGood(directory.resolve("tidemark.recovered")));
     }
 
     private static long offsetOf(@Nullable List<String> checkpoint, String name) {
@@ -106,20 +106,20 @@ record FormatLog(long start, long end, List<String> records) {
                         .orElse(0);
     }
 
-    private static List<Path> filesOf(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<Path> filesOf(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()
                     .toList();
         }
     }
 
-    private static List<Segment> segmentsOf(Path folder) throws IOException {
+    private static List<Segment> segmentsOf(Path directory) throws IOException {
         final List<Segment> segments = new ArrayList<>();
-        for (final Path file : filesOf(folder)) {
+        for (final Path file : filesOf(directory)) {
             final String base = file.getFileName().toString().substring(0, 20);
             final ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-            final Path mark = folder.resolve(base + ".truncated");
+            final Path mark = directory.resolve(base + ".truncated");
             if (Files.exists(mark)) {
                 final String size =
                         FormatReader.values(FormatReader.sealed(mark)).get("sizeBytes");

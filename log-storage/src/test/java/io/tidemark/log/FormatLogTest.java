@@ -39,7 +39,7 @@ class FormatLogTest {
     private static final int DAMAGES = 400;
 
     /** What may be wrong with one segment, or behind it. */
-    private enum Damage {
+    private enum Corruption {
         BYTE_CHANGED,
         CUT,
         LOST,
@@ -52,7 +52,7 @@ class FormatLogTest {
     }
 
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path directory;
 
     private final long seed = Long.getLong("tidemark.seed", 5);
     private int truncated;
@@ -90,22 +90,22 @@ class FormatLogTest {
     @Test
     void shouldReadWhatACrashLeftAtEachStep() throws IOException {
         final FaultyFileSystem whole = new FaultyFileSystem(seed);
-        new CrashScript(folder.resolve("whole"), whole, CONFIG).run(FormatLogTest::everything);
+        new CrashScript(directory.resolve("whole"), whole, CONFIG).run(FormatLogTest::everything);
         final long steps = whole.calls();
         for (long step = 1; step <= steps; step++) {
-            final Path killed = folder.resolve("killed-" + step);
+            final Path killed = directory.resolve("killed-" + step);
             final FaultyFileSystem disk = new FaultyFileSystem(seed + step);
             disk.crashAt(step);
             assertThrows(
                     StorageException.class,
                     () -> new CrashScript(killed, disk, CONFIG).run(FormatLogTest::everything),
                     "step=" + step);
-            final Path powerless = folder.resolve("powerless-" + step);
+            final Path powerless = directory.resolve("powerless-" + step);
             disk.writePowerFailureImage(killed, powerless, seed + step);
             check(killed, "boot-1", "seed=" + seed + ", process killed at step " + step);
             check(powerless, "boot-2", "seed=" + seed + ", power failed at step " + step);
-            Folders.deleteAll(killed);
-            Folders.deleteAll(powerless);
+            Directories.deleteAll(killed);
+            Directories.deleteAll(powerless);
         }
         assertTrue(truncated > 10 && recovered > 10, () -> "truncated=" + truncated + ", recovered=" + recovered);
     }
@@ -115,7 +115,7 @@ class FormatLogTest {
         final FormatLog found = FormatLog.read(data, NAME, machine);
         final FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot(boot);
-        truncated += Folders.describe(data).contains(SegmentFileName.TRUNCATED) ? 1 : 0;
+        truncated += Directories.describe(data).contains(SegmentFileName.TRUNCATED) ? 1 : 0;
         final LogStore store = CrashScript.open(data, disk);
         final Optional<UUID> topic = store.topicIdOf(CrashScript.PARTITION);
         assertEquals(topic.isPresent(), found != null, what);
@@ -132,7 +132,7 @@ class FormatLogTest {
     }
 
     private Path closed() {
-        final Path data = folder.resolve("closed");
+        final Path data = directory.resolve("closed");
         new CrashScript(data, new FaultyFileSystem(seed), CONFIG).run(script -> {
             script.openLog();
             for (int i = 0; i < 60; i++) {
@@ -160,30 +160,30 @@ class FormatLogTest {
         final Path closed = closed();
         Files.delete(closed.resolve("tidemark.clean-stop"));
         final Random random = new Random(seed);
-        final Map<Damage, Integer> refused = new EnumMap<>(Damage.class);
-        final Map<Damage, Integer> read = new EnumMap<>(Damage.class);
+        final Map<Corruption, Integer> rejected = new EnumMap<>(Corruption.class);
+        final Map<Corruption, Integer> read = new EnumMap<>(Corruption.class);
         for (int i = 0; i < DAMAGES; i++) {
-            final Damage damage = Damage.values()[i % Damage.values().length];
-            final Path data = folder.resolve("damaged-" + i);
-            Folders.copy(closed, data);
+            final Corruption corruption = Corruption.values()[i % Corruption.values().length];
+            final Path data = directory.resolve("damaged-" + i);
+            Directories.copy(closed, data);
             final List<Path> segments = segments(data);
             final int number = random.nextInt(segments.size() - 1);
-            final long recoveryPoint = recoveryPoint(damage, baseOf(segments.get(number + 1)), random);
+            final long recoveryPoint = recoveryPoint(corruption, baseOf(segments.get(number + 1)), random);
             // Ours is missing, so that Kafka's counts.
             Files.delete(data.resolve("tidemark.recovery-points"));
             Files.writeString(
                     data.resolve("recovery-point-offset-checkpoint"), "0\n1\norders 3 " + recoveryPoint + "\n");
-            apply(damage, segments, number, random);
+            apply(corruption, segments, number, random);
             final String boot = random.nextBoolean() ? "boot-1" : "boot-2";
-            final String what = "seed=" + seed + ", i=" + i + ", damage=" + damage + ", segment=" + number
+            final String what = "seed=" + seed + ", i=" + i + ", damage=" + corruption + ", segment=" + number
                     + ", recoveryPoint=" + recoveryPoint + ", " + boot;
             final FormatLog found = readIfGood(data, boot);
             assertEquals(openIfGood(data, boot), found, what);
-            (found == null ? refused : read).merge(damage, 1, Integer::sum);
-            Folders.deleteAll(data);
+            (found == null ? rejected : read).merge(corruption, 1, Integer::sum);
+            Directories.deleteAll(data);
         }
-        assertEquals(Damage.values().length, read.size(), () -> "read=" + read);
-        assertTrue(refused.size() > 2, () -> "refused=" + refused);
+        assertEquals(Corruption.values().length, read.size(), () -> "read=" + read);
+        assertTrue(rejected.size() > 2, () -> "refused=" + rejected);
     }
 
     private static @Nullable FormatLog readIfGood(Path data, String boot) throws IOException {
@@ -208,22 +208,22 @@ class FormatLogTest {
     }
 
     /** Segments that end below the recovery point are not looked at, so that it is not above the next one's base. */
-    private static long recoveryPoint(Damage damage, long nextBase, Random random) {
-        if (damage == Damage.RECOVERY_POINT_ABOVE_THE_END) {
+    private static long recoveryPoint(Corruption corruption, long nextBase, Random random) {
+        if (corruption == Corruption.RECOVERY_POINT_ABOVE_THE_END) {
             return 100_000;
         }
         return switch (random.nextInt(3)) {
             case 0 -> 0;
-            case 1 -> damage == Damage.REACHES_INTO_NEXT ? nextBase - 1 : nextBase;
+            case 1 -> corruption == Corruption.REACHES_INTO_NEXT ? nextBase - 1 : nextBase;
             default -> random.nextLong(nextBase);
         };
     }
 
-    private static void apply(Damage damage, List<Path> segments, int number, Random random) throws IOException {
+    private static void apply(Corruption corruption, List<Path> segments, int number, Random random) throws IOException {
         final Path segment = segments.get(number);
         final Path next = segments.get(number + 1);
         final byte[] bytes = Files.readAllBytes(segment);
-        switch (damage) {
+        switch (corruption) {
             case BYTE_CHANGED -> {
                 bytes[random.nextInt(bytes.length)] ^= 4;
                 Files.write(segment, bytes);
@@ -260,7 +260,7 @@ class FormatLogTest {
             sizeBytes += Files.size(segment);
         }
         final Path last = segments(data).get(segments(data).size() - 1);
-        final Path aside = folder.resolve("aside");
+        final Path aside = directory.resolve("aside");
         Files.move(last, aside);
         assertThrows(IllegalStateException.class, () -> FormatLog.read(data, NAME, machine));
         assertEquals(null, openIfGood(data, "boot-1"));

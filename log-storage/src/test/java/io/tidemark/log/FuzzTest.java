@@ -43,7 +43,7 @@ class FuzzTest {
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static SplittableRandom random() {
         System.err.println(
@@ -82,8 +82,8 @@ class FuzzTest {
         final List<UnsafeBuffer> good = AllKinds.ours(1);
         final RecordBatch view = new RecordBatch();
         int accepted = 0;
-        int refused = 0;
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        int rejected = 0;
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             for (int run = 0; run < 3000 * RUNS; run++) {
                 final byte[] bad = mutated(good.get(random.nextInt(good.size())).byteArray(), random);
                 final UnsafeBuffer buffer = new UnsafeBuffer(bad);
@@ -101,7 +101,7 @@ class FuzzTest {
                     log.append(buffer, 0, bad.length, 0);
                     accepted++;
                 } catch (final InvalidBatchException e) {
-                    refused++;
+                    rejected++;
                     assertEquals(end, log.logEndOffset());
                 }
             }
@@ -119,7 +119,7 @@ class FuzzTest {
             });
             assertEquals(accepted, batches[0]);
         }
-        assertTrue(accepted > 10 && refused > 500, "accepted=" + accepted + ", refused=" + refused);
+        assertTrue(accepted > 10 && rejected > 500, "accepted=" + accepted + ", refused=" + rejected);
     }
 
     private static void walk(RecordBatch view, UnsafeBuffer buffer) {
@@ -141,7 +141,7 @@ class FuzzTest {
 
     // The decoders of index files: an index that can be searched, or none; never an exception.
     @Test
-    void shouldDecodeIndexFilesOrRefuseThem() {
+    void shouldDecodeIndexFilesOrRejectThem() {
         final SplittableRandom random = random();
         final IndexMemory memory = new IndexMemory();
         final OffsetIndex offsets = new OffsetIndex(4096, memory);
@@ -157,7 +157,7 @@ class FuzzTest {
         assertEquals(40, times.encode(0, timeBytes));
         final byte[] goodOffsets = bytes(offsetBytes.flip());
         final byte[] goodTimes = bytes(timeBytes.flip());
-        int refused = 0;
+        int rejected = 0;
         for (int run = 0; run < 5000 * RUNS; run++) {
             final ByteBuffer badOffsets = ByteBuffer.wrap(mutated(goodOffsets, random));
             final ByteBuffer badTimes = ByteBuffer.wrap(mutated(goodTimes, random));
@@ -168,17 +168,17 @@ class FuzzTest {
                     assertTrue(entry == OffsetIndex.NO_ENTRY || OffsetIndex.relativeOffset(entry) <= i);
                 }
             } else {
-                refused++;
+                rejected++;
             }
             final TimeIndex byTime = TimeIndex.decode(badTimes, 1039, 4096, memory);
             if (byTime != null) {
                 assertEquals(1039, byTime.maxTimestamp());
                 byTime.floorBelow(random.nextLong());
             } else {
-                refused++;
+                rejected++;
             }
         }
-        assertTrue(refused > 1000, "refused=" + refused);
+        assertTrue(rejected > 1000, "refused=" + rejected);
     }
 
     private static byte[] bytes(ByteBuffer buffer) {
@@ -188,10 +188,10 @@ class FuzzTest {
     }
 
     /** A closed data folder with a file of every kind, and what was in its log before and after a deletion. */
-    private record Folder(Path path, List<Path> files, List<String> all, List<String> kept) {}
+    private record Directory(Path path, List<Path> files, List<String> all, List<String> kept) {}
 
-    private Folder goodFolder() throws IOException {
-        final Path good = folder.resolve("good");
+    private Directory goodDirectory() throws IOException {
+        final Path good = directory.resolve("good");
         final List<String> all;
         final List<String> kept;
         try (Log log = Log.open(good, SMALL)) {
@@ -216,7 +216,7 @@ class FuzzTest {
             for (final String kind : List.of(".log", ".summary", ".snapshot", ".truncated", "tidemark.log-starts")) {
                 assertTrue(files.stream().anyMatch(file -> file.toString().endsWith(kind)), kind);
             }
-            return new Folder(good, files, all, kept);
+            return new Directory(good, files, all, kept);
         }
     }
 
@@ -246,15 +246,15 @@ class FuzzTest {
     // half of those that have a checksum of ours get a right one. The log opens or says why not; whatever is then read
     // is right or refused.
     @Test
-    void shouldMeetHostileFoldersWithItsOwnExceptions() throws IOException {
+    void shouldMeetHostileDirectoriesWithItsOwnExceptions() throws IOException {
         final SplittableRandom random = random();
-        final Folder good = goodFolder();
+        final Directory good = goodDirectory();
         final Set<String> known = new HashSet<>(good.all());
         good.all().forEach(line -> known.add(contentOf(line)));
         int opened = 0;
-        int refused = 0;
+        int rejected = 0;
         for (int run = 0; run < 80 * RUNS; run++) {
-            final Path copy = folder.resolve("run-" + run);
+            final Path copy = directory.resolve("run-" + run);
             TimestampLookupTest.copy(good.path(), copy);
             final Path target = copy.resolve(good.path()
                     .relativize(good.files().get(random.nextInt(good.files().size()))));
@@ -266,7 +266,7 @@ class FuzzTest {
             final List<String> lines = new ArrayList<>();
             assertBounded(() -> lines.addAll(opened(copy, name.endsWith(".log"), what)), what);
             opened += lines.isEmpty() ? 0 : 1;
-            refused += lines.isEmpty() ? 1 : 0;
+            rejected += lines.isEmpty() ? 1 : 0;
             if (name.endsWith(".log")) {
                 // No checksum covers the offset and the epoch of a batch.
                 lines.replaceAll(FuzzTest::contentOf);
@@ -278,7 +278,7 @@ class FuzzTest {
                 assertEquals(good.kept(), lines, what);
             }
         }
-        assertTrue(opened > 10 * RUNS && refused > 5 * RUNS, "opened=" + opened + ", refused=" + refused);
+        assertTrue(opened > 10 * RUNS && rejected > 5 * RUNS, "opened=" + opened + ", refused=" + rejected);
     }
 
     private static String contentOf(String line) {

@@ -33,7 +33,7 @@ class IndexRepairTest {
     private static final List<String> DERIVED = List.of(".index", ".timeindex", ".summary");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path good = Path.of("");
     private List<String> records = List.of();
@@ -42,7 +42,7 @@ class IndexRepairTest {
     /** Timestamps that go up and down, so that a wrong entry of a time index would be noticed. */
     @BeforeEach
     void writeLog() throws IOException {
-        good = folder.resolve("good");
+        good = directory.resolve("good");
         final SplittableRandom random = new SplittableRandom(13);
         try (Log log = Log.open(good, SMALL)) {
             for (int i = 0; i < 80; i++) {
@@ -65,7 +65,7 @@ class IndexRepairTest {
     }
 
     /** Ways to damage a file. */
-    enum Damage {
+    enum Corruption {
         MISSING,
         EMPTY,
         SHORT,
@@ -107,14 +107,14 @@ class IndexRepairTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Damage.class)
-    void shouldServeTheSameWhenADerivedFileIsDamaged(Damage damage) throws IOException {
+    @EnumSource(Corruption.class)
+    void shouldServeTheSameWhenADerivedFileIsCorrupt(Corruption corruption) throws IOException {
         for (final String suffix : DERIVED) {
             final int count = files(good, suffix).size();
             for (final int which : new int[] {0, count / 2, count - 1}) {
-                final Path copy = folder.resolve(damage + suffix + which);
+                final Path copy = directory.resolve(corruption + suffix + which);
                 copy(good, copy);
-                damage.apply(files(copy, suffix).get(which));
+                corruption.apply(files(copy, suffix).get(which));
                 assertServed(copy, suffix + " " + which);
                 if (which == count - 1) {
                     assertGoesOn(copy, suffix + " " + which);
@@ -125,8 +125,8 @@ class IndexRepairTest {
 
     // ST-13: the last segment is empty, as a truncation leaves it.
     @ParameterizedTest
-    @EnumSource(Damage.class)
-    void shouldServeTheSameWhenADerivedFileOfAnEmptySegmentIsDamaged(Damage damage) throws IOException {
+    @EnumSource(Corruption.class)
+    void shouldServeTheSameWhenADerivedFileOfAnEmptySegmentIsCorrupt(Corruption corruption) throws IOException {
         try (Log log = Log.open(good, SMALL)) {
             assertEquals(100, log.truncateTo(100));
             records = TestBatches.records(log, 0);
@@ -135,13 +135,13 @@ class IndexRepairTest {
         final List<Path> segments = files(good, ".log");
         assertEquals(0, Files.size(segments.get(segments.size() - 1)));
         for (final String suffix : DERIVED) {
-            final Path copy = folder.resolve(damage + suffix);
+            final Path copy = directory.resolve(corruption + suffix);
             copy(good, copy);
             final List<Path> files = files(copy, suffix);
             assertEquals(segments.size(), files.size());
             final Path last = files.get(files.size() - 1);
-            if (Files.size(last) > 0 || damage.compareTo(Damage.LONG) <= 0) {
-                damage.apply(last);
+            if (Files.size(last) > 0 || corruption.compareTo(Corruption.LONG) <= 0) {
+                corruption.apply(last);
                 assertServed(copy, suffix);
                 assertGoesOn(copy, suffix);
             }
@@ -178,7 +178,7 @@ class IndexRepairTest {
     // ST-35: indexes of two segments swapped; of another life of the log; ahead of the data after a truncation.
     @Test
     void shouldServeTheSameWhenIndexesBelongToOtherBatches() throws IOException {
-        final Path swapped = folder.resolve("swapped");
+        final Path swapped = directory.resolve("swapped");
         copy(good, swapped);
         for (final String suffix : DERIVED) {
             final List<Path> files = files(swapped, suffix);
@@ -189,14 +189,14 @@ class IndexRepairTest {
         assertServed(swapped, "swapped");
         assertGoesOn(swapped, "swapped");
 
-        final Path other = folder.resolve("other");
+        final Path other = directory.resolve("other");
         try (Log log = Log.open(other, SMALL)) {
             for (int i = 0; i < 80; i++) {
                 final BatchBuilder batch = TimestampLookupTest.timed(Compression.NONE, 20, 100L - i, 200L - i);
                 log.append(batch.buffer(), 0, batch.length(), i / 20);
             }
         }
-        final Path stale = folder.resolve("stale");
+        final Path stale = directory.resolve("stale");
         copy(good, stale);
         for (final String suffix : DERIVED) {
             for (final Path file : files(other, suffix)) {
@@ -213,7 +213,7 @@ class IndexRepairTest {
     // ST-35: the index of the longer segment comes back after a truncation, with offsets that are not there any more.
     @Test
     void shouldNotBelieveAnIndexThatIsAheadOfTheData() throws IOException {
-        final Path cut = folder.resolve("cut");
+        final Path cut = directory.resolve("cut");
         copy(good, cut);
         final List<Long> expected;
         final List<String> kept;

@@ -30,7 +30,7 @@ class IndexReuseTest {
     private final AtomicLong found = new AtomicLong();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     // An index that was filled by another segment would lead to a wrong place, or a wrong time.
     @Test
@@ -46,7 +46,7 @@ class IndexReuseTest {
                 .batchBytesMax(2048)
                 .indexIntervalBytes(1)
                 .build();
-        try (LogStore store = LogStore.open(folder, settings)) {
+        try (LogStore store = LogStore.open(directory, settings)) {
             final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), config);
             final List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {

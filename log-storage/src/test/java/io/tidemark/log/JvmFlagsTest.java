@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What only another process can show: a missing JVM flag, and a folder that is in use. */
 class JvmFlagsTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     /** The program of the other process. */
     static final class Opener {
@@ -34,7 +34,7 @@ class JvmFlagsTest {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
         command.addAll(
-                List.of("-cp", System.getProperty("java.class.path"), Opener.class.getName(), folder.toString()));
+                List.of("-cp", System.getProperty("java.class.path"), Opener.class.getName(), directory.toString()));
         final Process process =
                 new ProcessBuilder(command).redirectErrorStream(true).start();
         final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -51,9 +51,9 @@ class JvmFlagsTest {
 
     // A second process is refused while the folder is in use, and let in afterwards.
     @Test
-    void shouldRefuseASecondProcess() throws IOException, InterruptedException {
+    void shouldRejectASecondProcess() throws IOException, InterruptedException {
         final List<String> flags = List.of("--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED");
-        try (LogStore store = LogStore.open(folder, LogStoreConfig.defaults())) {
+        try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertTrue(store.existing().isEmpty());
             final String text = run(flags);
             assertTrue(text.contains("data folder is in use"), text);

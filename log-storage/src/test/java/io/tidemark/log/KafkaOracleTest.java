@@ -41,7 +41,7 @@ class KafkaOracleTest {
             .build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final KafkaLogs kafka = new KafkaLogs();
 
@@ -52,9 +52,9 @@ class KafkaOracleTest {
 
     // Closed folder, several segments and epochs: Kafka's light and whole readers agree with us.
     @Test
-    void shouldLetKafkaReadAClosedFolder() throws Exception {
+    void shouldLetKafkaReadAClosedDirectory() throws Exception {
         final List<String> expected;
-        try (Log log = Log.open(folder, ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
             for (int i = 0; i < 30_000; i++) {
                 append(log, i / 10_000, "value-" + i, "v".repeat(i % 50));
             }
@@ -66,10 +66,10 @@ class KafkaOracleTest {
 
     // After truncations into closed and active segments, with appends in between and a lease outstanding meanwhile.
     @Test
-    void shouldLetKafkaReadAFolderAfterTruncations() throws Exception {
+    void shouldLetKafkaReadADirectoryAfterTruncations() throws Exception {
         final List<String> expected;
         final LogSlice lease = new LogSlice();
-        try (Log log = Log.open(folder, ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
             fill(log, 0, 20_000);
             log.read(19_990, 1000, Long.MAX_VALUE, lease);
             log.truncateTo(19_995);
@@ -88,9 +88,9 @@ class KafkaOracleTest {
 
     // A log that was emptied and begins elsewhere.
     @Test
-    void shouldLetKafkaReadAFolderThatStartsAtAnotherOffset() throws Exception {
+    void shouldLetKafkaReadADirectoryThatStartsAtAnotherOffset() throws Exception {
         final List<String> expected;
-        try (Log log = Log.open(folder, ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
             fill(log, 0, 100);
             log.truncateFullyAndStartAt(5_000_000_000L);
             fill(log, 1, 100);
@@ -106,9 +106,9 @@ class KafkaOracleTest {
     }
 
     private void assertKafkaReads(List<String> expected) throws Exception {
-        final Path partition = folder.resolve("log-0");
+        final Path partition = directory.resolve("log-0");
         assertEquals(expected, readLightly(partition));
-        final Path copy = folder.resolve("copy").resolve("log-0");
+        final Path copy = directory.resolve("copy").resolve("log-0");
         KafkaLogs.copyFiles(partition, copy);
         final UnifiedLog log = kafka.open(copy, true);
         try {
@@ -163,8 +163,8 @@ class KafkaOracleTest {
 
     // The other way round: a folder that Kafka wrote and closed.
     @Test
-    void shouldReadAFolderThatKafkaWrote() throws Exception {
-        final Path partition = folder.resolve("log-0");
+    void shouldReadADirectoryThatKafkaWrote() throws Exception {
+        final Path partition = directory.resolve("log-0");
         Files.createDirectories(partition);
         final List<String> expected = new ArrayList<>();
         final UnifiedLog theirs = kafka.open(partition, true);
@@ -182,13 +182,13 @@ class KafkaOracleTest {
         }
         kafka.close(theirs);
         Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
-        try (Log log = Log.open(folder, ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
             assertEquals(expected, records(log, 0));
             assertEquals(new EpochEnd(1, 28_000), log.endOffsetForEpoch(1));
             append(log, 5, "ours");
             expected.add("40000@5=ours");
         }
-        try (Log log = Log.open(folder, ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
             assertFalse(log.recoveryReport().scanned());
             assertEquals(expected, records(log, 0));
         }
@@ -214,25 +214,25 @@ class KafkaOracleTest {
                     i, key, value, new Header[] {new RecordHeader("a", header), new RecordHeader("", part(2))}));
         }
         final List<String> expected;
-        try (Log log = Log.open(folder.resolve("ours"), ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory.resolve("ours"), ONE_MEBIBYTE)) {
             log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
             expected = KafkaLogs.lines(log);
         }
         assertEquals(27, expected.size());
         assertTrue(expected.get(0).contains("codec=" + codec.label() + " "), expected.get(0));
         assertTrue(expected.get(0).contains("key=null value=null header=a:null"), expected.get(0));
-        final UnifiedLog reader = kafka.open(folder.resolve("ours").resolve("log-0"), true);
+        final UnifiedLog reader = kafka.open(directory.resolve("ours").resolve("log-0"), true);
         assertEquals(expected, KafkaLogs.lines(reader));
         reader.close();
 
-        final Path partition = folder.resolve("theirs").resolve("log-0");
+        final Path partition = directory.resolve("theirs").resolve("log-0");
         Files.createDirectories(partition);
         final UnifiedLog writer = kafka.open(partition, true);
         writer.appendAsLeader(
                 MemoryRecords.withRecords(CompressionTest.kafkaCodec(codec), records.toArray(new SimpleRecord[0])), 0);
         kafka.close(writer);
         Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
-        try (Log log = Log.open(folder.resolve("theirs"), ONE_MEBIBYTE)) {
+        try (Log log = Log.open(directory.resolve("theirs"), ONE_MEBIBYTE)) {
             assertEquals(expected, KafkaLogs.lines(log));
         }
     }

@@ -82,8 +82,8 @@ class LogAgainstModelTest {
     // D-01, D-08, D-09, D-11, ST-01, ST-05, ST-39.
     @Property(tries = 120, seed = "20261201", shrinking = ShrinkingMode.BOUNDED)
     void shouldDoWhatAListDoes(@ForAll("operations") List<Operation> operations) throws IOException {
-        final Path folder = MemoryDisk.createFolder();
-        try (ModelledLog log = new ModelledLog(folder)) {
+        final Path directory = MemoryDisk.createDirectory();
+        try (ModelledLog log = new ModelledLog(directory)) {
             for (int i = 0; i < operations.size(); i++) {
                 final Operation operation = operations.get(i);
                 log.what = "salt=" + SALT + ", step=" + i + " " + operation;
@@ -91,7 +91,7 @@ class LogAgainstModelTest {
                 log.check();
             }
         } finally {
-            deleteAll(folder);
+            deleteAll(directory);
         }
     }
 
@@ -115,8 +115,8 @@ class LogAgainstModelTest {
         }
     }
 
-    private static void deleteAll(Path folder) {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void deleteAll(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (final Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -128,8 +128,8 @@ class LogAgainstModelTest {
     // The edges of what can be read, one by one.
     @Property(tries = 20, seed = "20261202")
     void shouldReadAtEveryEdge(@ForAll("operations") List<Operation> operations) throws IOException {
-        final Path folder = MemoryDisk.createFolder();
-        try (ModelledLog log = new ModelledLog(folder)) {
+        final Path directory = MemoryDisk.createDirectory();
+        try (ModelledLog log = new ModelledLog(directory)) {
             log.what = "salt=" + SALT;
             for (final Operation operation : operations) {
                 run(log, operation);
@@ -151,7 +151,7 @@ class LogAgainstModelTest {
                         () -> real.read(real.logStartOffset() - 1, 1, Long.MAX_VALUE, slice));
             }
         } finally {
-            deleteAll(folder);
+            deleteAll(directory);
         }
     }
 }

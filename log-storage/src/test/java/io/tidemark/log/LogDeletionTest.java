@@ -40,17 +40,17 @@ class LogDeletionTest {
 
     private final TestTime time = new TestTime();
 
-    private LogStore open(Path folder, FaultyFileSystem fileSystem) {
+    private LogStore open(Path directory, FaultyFileSystem fileSystem) {
         return LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().checkpointInterval(Duration.ZERO).build(),
                 fileSystem,
                 time.epochClock(),
                 time.nanoClock());
     }
 
-    private static List<String> folders(Path folder) throws IOException {
-        try (Stream<Path> paths = Files.list(folder)) {
+    private static List<String> directories(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.list(directory)) {
             return paths.filter(Files::isDirectory)
                     .map(path -> path.getFileName().toString())
                     .sorted()
@@ -93,7 +93,7 @@ class LogDeletionTest {
             slice.close();
             store.maintain();
             assertEquals(0, store.pendingRemovals());
-            assertEquals(List.of("orders-0"), folders(disk));
+            assertEquals(List.of("orders-0"), directories(disk));
             assertEquals(30, records(log, 0).size());
             log.giveUp();
         }
@@ -121,7 +121,7 @@ class LogDeletionTest {
                     assertTrue(store.delete(ORDERS, OLD), vanished);
                     store.maintain();
                     assertEquals(0, store.pendingRemovals(), vanished);
-                    assertEquals(List.of(), folders(disk), vanished);
+                    assertEquals(List.of(), directories(disk), vanished);
                     assertEquals(0, append(store.openLog(ORDERS, NEW, SMALL), 1, "new"));
                     assertTrue(store.delete(ORDERS, NEW));
                 }
@@ -131,12 +131,12 @@ class LogDeletionTest {
 
     // ST-12: the same when the whole folder is gone: the name can be used again.
     @Test
-    void shouldDeleteALogWhoseFolderHasVanished() throws IOException {
+    void shouldDeleteALogWhoseDirectoryHasVanished() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             final Log log = store.openLog(ORDERS, OLD, SMALL);
             fill(log, 30);
             log.truncateTo(15);
-            Folders.deleteAll(disk.resolve(ORDERS.toString()));
+            Directories.deleteAll(disk.resolve(ORDERS.toString()));
             assertTrue(store.delete(ORDERS, OLD));
             assertFalse(store.delete(ORDERS, OLD));
             final Log next = store.openLog(ORDERS, NEW, SMALL);
@@ -173,16 +173,16 @@ class LogDeletionTest {
             assertEquals(List.of(), store.existing());
             assertEquals(0, store.deleteStrays(Set.of(NEW)));
             store.maintain();
-            assertTrue(folders(disk).get(0).endsWith("-stray"), () -> "files: " + disk);
+            assertTrue(directories(disk).get(0).endsWith("-stray"), () -> "files: " + disk);
             assertEquals(1, store.deleteStrays(Set.of(NEW, OLD)));
             store.maintain();
-            assertEquals(List.of(), folders(disk));
+            assertEquals(List.of(), directories(disk));
         }
     }
 
     // A disk that damages a log again and again is not filled: one copy stays, and not one that was half fetched.
     @Test
-    void shouldKeepOneOfTheDamagedLogsThatAreFetchedAgain() throws IOException {
+    void shouldKeepOneOfTheCorruptLogsThatAreFetchedAgain() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             fill(store.openLog(ORDERS, OLD, SMALL), 1);
             assertTrue(store.setAside(ORDERS, OLD, false));
@@ -194,7 +194,7 @@ class LogDeletionTest {
                 assertTrue(store.setAside(ORDERS, OLD, true));
                 store.maintain();
                 assertEquals(0, store.pendingRemovals());
-                final List<String> damaged = folders(disk).stream()
+                final List<String> damaged = directories(disk).stream()
                         .filter(name -> name.endsWith("-damaged-stray"))
                         .toList();
                 assertEquals(1, damaged.size(), damaged.toString());
@@ -202,7 +202,7 @@ class LogDeletionTest {
             }
             assertEquals(kept.get(0), kept.get(1));
             assertNotEquals(kept.get(1), kept.get(2));
-            assertEquals(2, folders(disk).size());
+            assertEquals(2, directories(disk).size());
             assertEquals(2, store.deleteStrays(Set.of(OLD)));
         }
     }
@@ -224,9 +224,9 @@ class LogDeletionTest {
     }
 
     private boolean deletedAt(TopicPartition doomed, TopicPartition kept, long step) throws IOException {
-        final Path folder = disk.resolve("at-" + doomed.hashCode() + "-" + step);
+        final Path directory = disk.resolve("at-" + doomed.hashCode() + "-" + step);
         final FaultyFileSystem fileSystem = new FaultyFileSystem(step);
-        final LogStore store = open(folder, fileSystem);
+        final LogStore store = open(directory, fileSystem);
         fill(store.openLog(doomed, OLD, SMALL), 20);
         final Log other = store.openLog(kept, OLD, SMALL);
         append(other, 1, "kept");
@@ -242,9 +242,9 @@ class LogDeletionTest {
         final boolean hasCrashed = fileSystem.hasCrashed();
         final Path image = disk.resolve("image-" + doomed.hashCode() + "-" + step);
         if (step % 2 == 0) {
-            fileSystem.writePowerFailureImage(folder, image, step);
+            fileSystem.writePowerFailureImage(directory, image, step);
         } else {
-            Folders.copy(folder, image);
+            Directories.copy(directory, image);
         }
         final FaultyFileSystem next = new FaultyFileSystem(step);
         try (LogStore again = open(image, next)) {
@@ -260,7 +260,7 @@ class LogDeletionTest {
             assertEquals(1, records(again.openLog(kept, OLD, SMALL), 0).size());
             final List<String> expected =
                     Stream.of(doomed.toString(), kept.toString()).sorted().toList();
-            assertEquals(expected, folders(image));
+            assertEquals(expected, directories(image));
         }
         return hasCrashed;
     }
@@ -304,7 +304,7 @@ class LogDeletionTest {
             while (store.pendingRemovals() > 0 && cycles++ < 100) {
                 store.maintain();
             }
-            assertEquals(100, folders(disk).size());
+            assertEquals(100, directories(disk).size());
             for (int i = 0; i < 100; i++) {
                 final TopicPartition name = new TopicPartition("dirty", i);
                 assertEquals(Optional.of(NEW), store.topicIdOf(name));
@@ -316,7 +316,7 @@ class LogDeletionTest {
 
     // A folder that the disk refuses to delete takes space, is shown, is tried again, and fails nothing else.
     @Test
-    void shouldTryAgainWhenAFolderCannotBeDeleted() throws IOException {
+    void shouldTryAgainWhenADirectoryCannotBeDeleted() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         try (LogStore store = open(disk, fileSystem)) {
             fill(store.openLog(ORDERS, OLD, SMALL), 3);
@@ -337,7 +337,7 @@ class LogDeletionTest {
     // ST-11: a log goes while the force of its rolled segment hangs and its folder is being measured; the force does no
     // harm, and the 20 other logs of the folder see nothing of it.
     @Test
-    void shouldDeleteALogWhoseForceIsUnderWay() throws InterruptedException {
+    void shouldDeleteALogWhoseForceIsInFlight() throws InterruptedException {
         final StalledFileSystem stalled = new StalledFileSystem(
                 new FaultyFileSystem(),
                 StalledFileSystem.Call.FORCE,

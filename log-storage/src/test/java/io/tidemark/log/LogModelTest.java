@@ -39,14 +39,14 @@ class LogModelTest {
     private long startOffset;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void shouldDoWhatAListDoes(long seed) throws IOException {
         System.err.println("seed=" + seed + "; replay: -Dtest=LogModelTest with this seed in @ValueSource");
         final SplittableRandom random = new SplittableRandom(seed);
-        Path at = folder.resolve("run-0");
+        Path at = directory.resolve("run-0");
         Log log = Log.open(at, SMALL);
         for (int step = 0; step < 600; step++) {
             final int action = random.nextInt(100);
@@ -71,7 +71,7 @@ class LogModelTest {
                 }
                 log = Log.open(at, SMALL);
             } else {
-                final Path next = folder.resolve("run-" + (step + 1));
+                final Path next = directory.resolve("run-" + (step + 1));
                 copy(at, next);
                 log.close();
                 at = next;

@@ -278,7 +278,7 @@ class LogRetentionTest {
 
     // ST-36, D-02: what says where a log begins is believed with its checksum only.
     @Test
-    void shouldNotBelieveADamagedLogStart() throws IOException {
+    void shouldNotBelieveACorruptLogStart() throws IOException {
         try (LogStore store = open()) {
             final Log log = openLog(store, small().build());
             appendMany(log, 40);
@@ -374,7 +374,7 @@ class LogRetentionTest {
 
     // All logs of a folder together stay below the cap; the oldest records go, whichever log they are in.
     @Test
-    void shouldKeepTheFolderBelowItsCap() {
+    void shouldKeepTheDirectoryBelowItsCap() {
         final LogStoreConfig config = LogStoreConfig.builder()
                 .retentionInterval(Duration.ZERO)
                 .bytesMax(10_000)
@@ -396,7 +396,7 @@ class LogRetentionTest {
 
     // So do logs whose only segment is larger than their part of the cap.
     @Test
-    void shouldKeepTheFolderBelowItsCapWithOneSegmentPerLog() {
+    void shouldKeepTheDirectoryBelowItsCapWithOneSegmentPerLog() {
         final LogStoreConfig config = LogStoreConfig.builder()
                 .retentionInterval(Duration.ZERO)
                 .bytesMax(60_000)
@@ -462,7 +462,7 @@ class LogRetentionTest {
 
     // ST-36: damaged segments and time indexes have nothing deleted early, and keep no log from being deleted from.
     @Test
-    void shouldRetainLogsBesideDamagedOnes() throws IOException {
+    void shouldRetainLogsBesideCorruptOnes() throws IOException {
         final LogConfig config = small().retentionAge(Duration.ofMinutes(10)).build();
         try (LogStore store = open()) {
             for (int i = 0; i < 4; i++) {

@@ -31,20 +31,20 @@ class LogStoreTest {
     private static final UUID TOPIC = new UUID(1, 2);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private LogStore open(FaultyFileSystem fileSystem) {
         return LogStore.open(
-                folder, LogStoreConfig.defaults(), fileSystem, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
+                directory, LogStoreConfig.defaults(), fileSystem, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
     }
 
     private LogStore open() {
-        return LogStore.open(folder, LogStoreConfig.defaults());
+        return LogStore.open(directory, LogStoreConfig.defaults());
     }
 
     // D-13: the folder says whose it is, and refuses others by name.
     @Test
-    void shouldRefuseTheFolderOfAnotherBroker() throws IOException {
+    void shouldRejectTheDirectoryOfAnotherBroker() throws IOException {
         final UUID directoryId;
         try (LogStore store = open()) {
             assertEquals(Optional.empty(), store.life().identity().clusterId());
@@ -63,12 +63,12 @@ class LogStoreTest {
             assertTrue(String.valueOf(other.getMessage()).contains("cluster-b"), other.getMessage());
             assertThrows(StorageException.class, () -> store.life().bind("cluster-a", 4));
         }
-        assertTrue(Files.readString(folder.resolve("meta.properties")).contains("node.id=3\n"));
+        assertTrue(Files.readString(directory.resolve("meta.properties")).contains("node.id=3\n"));
     }
 
     // Two users of one folder would destroy it.
     @Test
-    void shouldRefuseASecondStore() {
+    void shouldRejectASecondStore() {
         try (LogStore store = open()) {
             final StorageException error = assertThrows(StorageException.class, this::open);
             assertTrue(String.valueOf(error.getMessage()).contains("in use"), error.getMessage());
@@ -85,7 +85,7 @@ class LogStoreTest {
         assertEquals(StoreLife.NO_INCARNATION, killed.life().previousIncarnation());
         assertEquals(5, killed.life().beginIncarnation(5));
         assertThrows(IllegalArgumentException.class, () -> killed.life().beginIncarnation(5));
-        copyTo(folder, folder.resolve("killed"));
+        copyTo(directory, directory.resolve("killed"));
         killed.close();
         try (LogStore store = open(new FaultyFileSystem())) {
             assertTrue(store.wasCleanlyStopped());
@@ -97,7 +97,7 @@ class LogStoreTest {
         try (LogStore store = open(rebooted)) {
             assertEquals(5, store.life().beginIncarnation(7));
         }
-        final Path copy = folder.resolve("killed");
+        final Path copy = directory.resolve("killed");
         final FaultyFileSystem again = new FaultyFileSystem();
         again.reboot("boot-2");
         try (LogStore store = LogStore.open(
@@ -125,7 +125,7 @@ class LogStoreTest {
 
     /** Begins a life in what the last one left, and ends it with its machine; gives since when. */
     private long storedSinceAfterEndOfMachine(long incarnation, int boot, boolean fails) throws IOException {
-        final Path current = folder.resolve("life-" + boot);
+        final Path current = directory.resolve("life-" + boot);
         Files.createDirectories(current);
         final FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot-" + boot);
@@ -141,7 +141,7 @@ class LogStoreTest {
                 assertThrows(StorageException.class, log::flush);
                 assertEquals(StoreLife.NO_INCARNATION, store.life().storedSince());
             }
-            copyTo(current, folder.resolve("life-" + (boot + 1)));
+            copyTo(current, directory.resolve("life-" + (boot + 1)));
             return since;
         }
     }
@@ -157,13 +157,13 @@ class LogStoreTest {
 
     // Folders are found again under the right names; one of another topic id is moved aside and not mixed in.
     @Test
-    void shouldMoveAsideTheFolderOfAnotherTopic() throws IOException {
+    void shouldMoveAsideTheDirectoryOfAnotherTopic() throws IOException {
         try (LogStore store = open()) {
             append(store.openLog(ORDERS, TOPIC, LogConfig.defaults()), 0, "first");
             assertThrows(IllegalStateException.class, () -> store.openLog(ORDERS, TOPIC, LogConfig.defaults()));
         }
-        Files.createDirectories(folder.resolve("orders-0.abc-delete"));
-        Files.createDirectories(folder.resolve("no-number-x"));
+        Files.createDirectories(directory.resolve("orders-0.abc-delete"));
+        Files.createDirectories(directory.resolve("no-number-x"));
         try (LogStore store = open()) {
             assertEquals(List.of(ORDERS), store.existing());
             assertEquals(Optional.of(TOPIC), store.topicIdOf(ORDERS));
@@ -171,7 +171,7 @@ class LogStoreTest {
             assertEquals(0, log.logEndOffset());
             assertEquals(List.of(ORDERS), store.existing());
         }
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             assertEquals(1, files.filter(f -> f.toString().endsWith("-stray")).count());
         }
     }
@@ -222,11 +222,11 @@ class LogStoreTest {
     // A clean stop must not vouch for a log that was left unclean by an earlier run and never opened since.
     @Test
     void shouldRecoverALogThatACleanRunNeverOpened() throws IOException {
-        final Path killed = folder.resolve("killed");
+        final Path killed = directory.resolve("killed");
         try (LogStore store = open()) {
             append(store.openLog(ORDERS, TOPIC, LogConfig.defaults()), 0, "kept");
-            copyTo(folder, killed);
-            copyTo(folder.resolve(ORDERS.toString()), killed.resolve(ORDERS.toString()));
+            copyTo(directory, killed);
+            copyTo(directory.resolve(ORDERS.toString()), killed.resolve(ORDERS.toString()));
         }
         try (LogStore store = LogStore.open(killed, LogStoreConfig.defaults())) {
             store.life().beginIncarnation(1);
@@ -287,7 +287,7 @@ class LogStoreTest {
             store.maintain();
             store.maintain();
             final Process process = new ProcessBuilder(
-                            "du", "-sk", folder.resolve(ORDERS.toString()).toString())
+                            "du", "-sk", directory.resolve(ORDERS.toString()).toString())
                     .start();
             final String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(Integer.parseInt(text.substring(0, text.indexOf('\t'))) < 100, text);
@@ -319,8 +319,8 @@ class LogStoreTest {
 
     // What cannot be a data folder is refused with its name.
     @Test
-    void shouldRefuseAFileAsFolder() throws IOException {
-        final Path file = folder.resolve("file");
+    void shouldRejectAFileAsDirectory() throws IOException {
+        final Path file = directory.resolve("file");
         Files.writeString(file, "x");
         final StorageException error =
                 assertThrows(StorageException.class, () -> LogStore.open(file, LogStoreConfig.defaults()));

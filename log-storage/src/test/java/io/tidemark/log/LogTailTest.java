@@ -36,7 +36,7 @@ class LogTailTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
@@ -51,7 +51,7 @@ class LogTailTest {
     void shouldReadRecordsAsTheyWereAppended() {
         final byte[] large = new byte[500_000];
         large[499_999] = 7;
-        try (Log log = Log.open(folder)) {
+        try (Log log = Log.open(directory)) {
             assertEquals(0, log.append(bytes("k"), bytes("v")));
             assertEquals(1, log.append(bytes("only a value")));
             assertEquals(2, log.append(bytes("deleted"), null));
@@ -64,7 +64,7 @@ class LogTailTest {
             log.flush();
             assertEquals(5, log.flushedOffset());
         }
-        try (Log log = Log.open(folder)) {
+        try (Log log = Log.open(directory)) {
             final List<LogRecord> records = log.read(0, 100);
             assertEquals(5, records.size());
             assertArrayEquals(bytes("k"), records.get(0).key().orElseThrow());
@@ -92,7 +92,7 @@ class LogTailTest {
                 new RecordHeaders().add("source", "shop".getBytes(UTF_8)).add("source", null);
         batch.append(5, "k".getBytes(UTF_8), "a".repeat(2000).getBytes(UTF_8), headers);
         batch.append(4, null, "b".getBytes(UTF_8));
-        try (Log log = Log.open(folder)) {
+        try (Log log = Log.open(directory)) {
             log.append("first".getBytes(UTF_8));
             assertEquals(1, log.append(batch));
             batch.reset();
@@ -118,19 +118,19 @@ class LogTailTest {
     // before and behind it can be read. One of the flipped bits is that of batches which are not shown.
     @ParameterizedTest
     @ValueSource(ints = {22, 70})
-    void shouldTellOfADamagedBatchUntilSomebodyReadsBehindIt(int flipped) throws Exception {
+    void shouldTellOfACorruptBatchUntilSomebodyReadsBehindIt(int flipped) throws Exception {
         final int batchBytes;
-        try (Log log = Log.open(folder)) {
+        try (Log log = Log.open(directory)) {
             for (int i = 0; i < 10; i++) {
                 log.append(bytes("value-" + i));
             }
             batchBytes = (int) (log.sizeBytes() / 10);
         }
-        final Path file = folder.resolve("log-0/00000000000000000000.log");
+        final Path file = directory.resolve("log-0/00000000000000000000.log");
         final byte[] content = Files.readAllBytes(file);
         content[4 * batchBytes + flipped] ^= 0x20;
         Files.write(file, content);
-        try (Log log = Log.open(folder);
+        try (Log log = Log.open(directory);
                 LogTail tail = log.tail(0)) {
             for (int i = 0; i < 4; i++) {
                 assertEquals(i + "=value-" + i, text(tail.next(LONG).orElseThrow()));
@@ -158,17 +158,17 @@ class LogTailTest {
     void shouldNotTakeAWrongOffsetForTheEnd() throws Exception {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(folder, config)) {
+        try (Log log = Log.open(directory, config)) {
             for (int i = 0; i < 30; i++) {
                 log.append(bytes("value-" + i + "-" + "x".repeat(100)));
             }
         }
-        final Path file = folder.resolve("log-0/00000000000000000000.log");
+        final Path file = directory.resolve("log-0/00000000000000000000.log");
         final byte[] content = Files.readAllBytes(file);
         final int second = 12 + ByteBuffer.wrap(content).getInt(8);
         content[second + 3] = 1;
         Files.write(file, content);
-        try (Log log = Log.open(folder, config);
+        try (Log log = Log.open(directory, config);
                 LogTail tail = log.tail(0)) {
             assertEquals(0, tail.next(LONG).orElseThrow().offset());
             final CorruptLogException error = assertThrows(CorruptLogException.class, () -> tail.next(Duration.ZERO));
@@ -181,7 +181,7 @@ class LogTailTest {
     @Test
     void shouldHandOutEveryRecordOnceWhileOthersAppend() throws InterruptedException {
         final int each = 2000;
-        try (Log log = Log.open(folder);
+        try (Log log = Log.open(directory);
                 LogTail tail = log.tail(0)) {
             final List<Thread> writers = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
@@ -213,7 +213,7 @@ class LogTailTest {
     // The handler sees records in place; what it did not take is there at the next call; batches of many are walked.
     @Test
     void shouldHandRecordsToAHandler() throws InterruptedException {
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             TestBatches.append(log, 0, "a", "b", "c", "d");
             TestBatches.append(log, 1, "e");
             try (LogTail tail = log.tail(1)) {
@@ -236,7 +236,7 @@ class LogTailTest {
     void shouldGoOnOverRollsTruncationsAndDeletions() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(folder, config);
+        try (Log log = Log.open(directory, config);
                 LogTail tail = log.tail(0)) {
             for (int i = 0; i < 50; i++) {
                 log.append(bytes("value-" + i + "-" + "x".repeat(100)));
@@ -265,7 +265,7 @@ class LogTailTest {
     void shouldGoOnOverASegmentThatStayedEmpty() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(folder, config)) {
+        try (Log log = Log.open(directory, config)) {
             for (int i = 0; i < 40; i++) {
                 TestBatches.append(log, 0, "value-" + i + "-" + "x".repeat(100));
             }
@@ -293,7 +293,7 @@ class LogTailTest {
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
         int crashes = 0;
         for (int step = 1; ; step++) {
-            final Path data = folder.resolve("step-" + step);
+            final Path data = directory.resolve("step-" + step);
             final FaultyFileSystem fileSystem = new FaultyFileSystem(step);
             final LogStore crashed = CrashScript.open(data, fileSystem);
             final Log first = crashed.openLog(CrashScript.PARTITION, CrashScript.TOPIC, config);
@@ -337,7 +337,7 @@ class LogTailTest {
                 new FaultyFileSystem(),
                 StalledFileSystem.Call.CREATE,
                 path -> path.toString().endsWith("00001.log"));
-        try (LogStore store = CrashScript.open(folder, stalled.fileSystem())) {
+        try (LogStore store = CrashScript.open(directory, stalled.fileSystem())) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, config);
             TestBatches.append(log, 0, "v".repeat(800));
             log.giveUp();
@@ -375,7 +375,7 @@ class LogTailTest {
             return time.nanoClock().nanoTime();
         };
         try (LogStore store =
-                LogStore.open(folder, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), clock)) {
+                LogStore.open(directory, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), clock)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, LogConfig.defaults());
             final BatchBuilder mark = new BatchBuilder(200).control(true);
             mark.append(1, new byte[] {0, 0, 0, 1}, new byte[6]);
@@ -402,7 +402,7 @@ class LogTailTest {
     // told at its next call.
     @Test
     void shouldKeepNoSpaceOfADeletedLogWhileItIsIdle() throws Exception {
-        try (LogStore store = LogStore.open(folder, LogStoreConfig.defaults())) {
+        try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, LogConfig.defaults());
             TestBatches.append(log, 0, "a", "b", "c");
             TestBatches.append(log, 0, "d");
@@ -413,7 +413,7 @@ class LogTailTest {
                 assertTrue(store.delete(CrashScript.PARTITION, CrashScript.TOPIC));
                 store.maintain();
                 assertEquals(0, store.pendingRemovals());
-                try (Stream<Path> files = Files.walk(folder)) {
+                try (Stream<Path> files = Files.walk(directory)) {
                     assertEquals(
                             List.of(),
                             files.filter(file -> file.toString().endsWith(".log"))
@@ -428,7 +428,7 @@ class LogTailTest {
     // What was read ahead of the caller is not given out after it was truncated or deleted.
     @Test
     void shouldNotGiveOutWhatIsGoneSinceItWasRead() throws InterruptedException {
-        try (Log log = Log.open(folder);
+        try (Log log = Log.open(directory);
                 LogTail tail = log.tail(0);
                 LogTail behind = log.tail(0)) {
             for (int i = 0; i < 10; i++) {
@@ -457,7 +457,7 @@ class LogTailTest {
             names = {"NONE", "GZIP"})
     void shouldGoOnAfterItsMappingWasDropped(Compression compression) throws InterruptedException {
         final LogStoreConfig one = LogStoreConfig.builder().mappingsMax(1).build();
-        try (LogStore store = LogStore.open(folder, one)) {
+        try (LogStore store = LogStore.open(directory, one)) {
             final List<LogTail> tails = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 final TopicPartition name = new TopicPartition("orders", i);
@@ -486,7 +486,7 @@ class LogTailTest {
     // Closing the log ends a wait, and so does an interrupt; a closed tail says so.
     @Test
     void shouldEndAWaitWhenTheLogIsClosedOrTheThreadIsInterrupted() throws InterruptedException {
-        final Log log = Log.open(folder);
+        final Log log = Log.open(directory);
         final LogTail tail = log.tail(0);
         final AtomicReference<Throwable> ended = new AtomicReference<>();
         final CountDownLatch started = new CountDownLatch(2);
@@ -525,8 +525,8 @@ class LogTailTest {
 
     // A log of one thread refuses a second one, until the first gives it up.
     @Test
-    void shouldRefuseASecondOwner() throws InterruptedException {
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+    void shouldRejectASecondOwner() throws InterruptedException {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             log.append(bytes("a"));
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final Runnable append = () -> {
@@ -537,9 +537,9 @@ class LogTailTest {
                     failure.set(e);
                 }
             };
-            final Thread refused = new Thread(append);
-            refused.start();
-            refused.join();
+            final Thread rejected = new Thread(append);
+            rejected.start();
+            rejected.join();
             assertTrue(String.valueOf(failure.get()).contains("owned by another thread"), () -> "" + failure.get());
             log.giveUp();
             failure.set(null);
@@ -555,7 +555,7 @@ class LogTailTest {
     @Test
     void shouldMaintainItselfByAThreadOfItsOwn() {
         final LogTail tail;
-        try (Log log = Log.open(folder)) {
+        try (Log log = Log.open(directory)) {
             tail = log.tail(0);
             assertTrue(maintenanceThreads() >= 1);
         }

@@ -23,14 +23,14 @@ class LowSpaceTest {
             LogConfig.builder().segmentBytes(1 << 20).build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final TestTime time = new TestTime();
     private final FaultyFileSystem fileSystem = new FaultyFileSystem();
 
     private LogStore open(long reserveBytes) {
         return LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().reserveBytes(reserveBytes).build(),
                 fileSystem,
                 time.epochClock(),
@@ -52,7 +52,7 @@ class LowSpaceTest {
     // The reserve is not touched; the error says how much there is; reads, flushes and deletions go on; appends resume
     // without a gap once there is space, without anybody doing anything.
     @Test
-    void shouldRefuseAppendsBeforeTheDiskIsFullAndRecoverByItself() {
+    void shouldRejectAppendsBeforeTheDiskIsFullAndRecoverByItself() {
         try (LogStore store = open(RESERVE)) {
             final Log log = store.openLog(
                     ORDERS, TOPIC, LogConfig.builder().segmentBytes(1 << 20).build());
@@ -111,7 +111,7 @@ class LowSpaceTest {
 
     // A roll that finds no space changes nothing: the next append finds the log as it was.
     @Test
-    void shouldKeepTheLogWholeWhenARollIsRefused() {
+    void shouldKeepTheLogWholeWhenARollIsRejected() {
         try (LogStore store = open(RESERVE)) {
             final Log log = store.openLog(
                     ORDERS,

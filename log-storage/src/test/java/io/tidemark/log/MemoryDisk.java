@@ -13,11 +13,11 @@ final class MemoryDisk implements TempDirFactory {
 
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext test) throws IOException {
-        return createFolder();
+        return createDirectory();
     }
 
     /** A new folder. */
-    static Path createFolder() throws IOException {
+    static Path createDirectory() throws IOException {
         return Files.isWritable(SHARED_MEMORY)
                 ? Files.createTempDirectory(SHARED_MEMORY, "tidemark-test-")
                 : Files.createTempDirectory("tidemark-test-");

@@ -44,7 +44,7 @@ class ProducerSnapshotTest {
     private static final long WRAP = 1L << 31;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final TestTime time = new TestTime();
     private LogStore store;
@@ -58,7 +58,7 @@ class ProducerSnapshotTest {
     @BeforeEach
     void open() {
         store = LogStore.open(
-                folder, LogStoreConfig.defaults(), new FaultyFileSystem(), time.epochClock(), time.nanoClock());
+                directory, LogStoreConfig.defaults(), new FaultyFileSystem(), time.epochClock(), time.nanoClock());
         log = store.openLog(PARTITION, TOPIC, SMALL);
         table = new TreeMap<>();
         readFrom = log.producers().replay(learnInto(table));
@@ -76,7 +76,7 @@ class ProducerSnapshotTest {
     }
 
     /** What all batches say, without any snapshot. */
-    private Map<Long, List<String>> truth() {
+    private Map<Long, List<String>> model() {
         final Map<Long, List<String>> all = new TreeMap<>();
         final ProducerHandler handler = learnInto(all);
         log.forEachBatch(log.logStartOffset(), Long.MAX_VALUE, batch -> learn(batch, handler));
@@ -137,7 +137,7 @@ class ProducerSnapshotTest {
     }
 
     private List<Path> snapshots() throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve(PARTITION.toString()))) {
+        try (Stream<Path> files = Files.list(directory.resolve(PARTITION.toString()))) {
             return files.filter(file -> file.toString().endsWith(".snapshot"))
                     .sorted()
                     .toList();
@@ -154,22 +154,22 @@ class ProducerSnapshotTest {
     @Test
     void shouldReadOnlyWhatFollowsTheSnapshot() throws Exception {
         fill(60);
-        assertTrue(snapshots().size() > 3, () -> Folders.describe(folder));
+        assertTrue(snapshots().size() > 3, () -> Directories.describe(directory));
         final long end = log.logEndOffset();
         close();
         open();
         assertEquals(end, readFrom);
-        assertEquals(truth(), table);
+        assertEquals(model(), table);
         produce(100, 1, 1);
         store.abandon();
         open();
         assertEquals(end, readFrom);
-        assertEquals(truth(), table);
+        assertEquals(model(), table);
         Files.delete(snapshots().get(snapshots().size() - 1));
         store.abandon();
         open();
         assertTrue(readFrom > 0 && readFrom < end, () -> "readFrom=" + readFrom);
-        assertEquals(truth(), table);
+        assertEquals(model(), table);
         store.close();
     }
 
@@ -198,7 +198,7 @@ class ProducerSnapshotTest {
             Files.write(newest, content);
             open();
             assertTrue(readFrom < log.logEndOffset(), "a bad snapshot was believed");
-            assertEquals(truth(), table);
+            assertEquals(model(), table);
             store.abandon();
         }
         for (final Path file : files) {
@@ -206,7 +206,7 @@ class ProducerSnapshotTest {
         }
         open();
         assertEquals(0, readFrom);
-        assertEquals(truth(), table);
+        assertEquals(model(), table);
         store.close();
     }
 
@@ -222,7 +222,7 @@ class ProducerSnapshotTest {
         open();
         log.truncateTo(end - 3);
         assertTrue(Files.notExists(last), "the snapshot outlived the records that it speaks of");
-        table = truth();
+        table = model();
         sequences.clear();
         while (log.logEndOffset() < end) {
             produce(900, 1, 2);
@@ -231,7 +231,7 @@ class ProducerSnapshotTest {
         Files.write(last, content);
         open();
         assertTrue(readFrom < end, () -> "readFrom=" + readFrom);
-        assertEquals(truth(), table);
+        assertEquals(model(), table);
         store.close();
     }
 
@@ -243,11 +243,11 @@ class ProducerSnapshotTest {
         fill(40);
         final List<String> known = table.get(7L);
         log.deleteRecordsBefore(log.logEndOffset() - 4);
-        assertTrue(snapshots().size() <= 2, () -> Folders.describe(folder));
+        assertTrue(snapshots().size() <= 2, () -> Directories.describe(directory));
         close();
         open();
         assertEquals(known, table.get(7L));
-        assertTrue(truth().get(7L) == null);
+        assertTrue(model().get(7L) == null);
         store.close();
     }
 
@@ -283,7 +283,7 @@ class ProducerSnapshotTest {
                 default -> produce(random.nextInt(6), 1 + random.nextInt(4), epoch);
             }
             final String what = "seed=" + seed + ", step=" + i;
-            truth().forEach((producerId, batches) -> {
+            model().forEach((producerId, batches) -> {
                 final List<String> known = table.getOrDefault(producerId, List.of());
                 assertTrue(known.size() >= batches.size(), what);
                 assertEquals(batches, known.subList(known.size() - batches.size(), known.size()), what);
@@ -317,7 +317,7 @@ class ProducerSnapshotTest {
                             + entry.lastTimestamp());
         });
         try (KafkaLogs kafka = new KafkaLogs()) {
-            final UnifiedLog theirs = kafka.open(folder.resolve(PARTITION.toString()), true);
+            final UnifiedLog theirs = kafka.open(directory.resolve(PARTITION.toString()), true);
             final int next = (int) (Objects.requireNonNull(sequences.get(100L)) % WRAP);
             final long end = theirs.logEndOffset();
             theirs.appendAsLeader(idempotent(next), 5);
@@ -326,7 +326,7 @@ class ProducerSnapshotTest {
             assertEquals(end + 1, theirs.logEndOffset(), "Kafka stored a repetition");
             theirs.close();
             final Path newest =
-                    folder.resolve(PARTITION.toString()).resolve(SegmentFileName.of(end + 1, SegmentFileName.SNAPSHOT));
+                    directory.resolve(PARTITION.toString()).resolve(SegmentFileName.of(end + 1, SegmentFileName.SNAPSHOT));
             final ProducerSnapshot snapshot = Objects.requireNonNull(
                     ProducerSnapshot.decode(end + 1, ByteBuffer.wrap(Files.readAllBytes(newest))));
             final Map<Long, List<String>> known = new TreeMap<>();
@@ -335,7 +335,7 @@ class ProducerSnapshotTest {
             assertTrue(String.valueOf(known.get(100L)).contains("sequence=" + next + " offsets=" + end + ".."));
             open();
             assertTrue(readFrom <= end, () -> "readFrom=" + readFrom);
-            assertEquals(truth(), table);
+            assertEquals(model(), table);
             store.close();
         }
     }

@@ -18,7 +18,7 @@ class ReadmeTest {
     private static final Path PROGRAM = Path.of("src/it/quickstart/LogQuickstart.java");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     // The program stands twice, for readers and for the compiler; this keeps the two the same.
     @Test
@@ -34,15 +34,15 @@ class ReadmeTest {
     void shouldRunTheProgram() throws IOException, InterruptedException {
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
         final int compiled = ToolProvider.getSystemJavaCompiler()
-                .run(null, null, null, "-proc:none", "-cp", classPath, "-d", folder.toString(), PROGRAM.toString());
+                .run(null, null, null, "-proc:none", "-cp", classPath, "-d", directory.toString(), PROGRAM.toString());
         assertEquals(0, compiled);
         final Process process = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--add-exports",
                         "java.base/jdk.internal.misc=ALL-UNNAMED",
-                        "-Djava.io.tmpdir=" + folder,
+                        "-Djava.io.tmpdir=" + directory,
                         "-cp",
-                        folder + ":" + classPath,
+                        directory + ":" + classPath,
                         "LogQuickstart"))
                 .redirectErrorStream(true)
                 .start();

@@ -31,15 +31,15 @@ final class RealDiskMain {
     private RealDiskMain() {}
 
     public static void main(String[] arguments) throws Exception {
-        final Path folder = Path.of(arguments[1]);
+        final Path directory = Path.of(arguments[1]);
         switch (arguments[0]) {
-            case "full" -> fillDisk(folder);
-            case "limit" -> limitFiles(folder);
-            case "cut" -> cutFiles(folder);
-            case "unmap" -> unmapUnderReaders(folder, Long.parseLong(arguments[2]), Integer.parseInt(arguments[3]));
-            case "leak" -> leak(folder, Integer.parseInt(arguments[2]));
-            case "close" -> closeUnderAppenders(folder);
-            case "load" -> load(folder, Long.parseLong(arguments[2]));
+            case "full" -> fillDisk(directory);
+            case "limit" -> limitFiles(directory);
+            case "cut" -> cutFiles(directory);
+            case "unmap" -> unmapUnderReaders(directory, Long.parseLong(arguments[2]), Integer.parseInt(arguments[3]));
+            case "leak" -> leak(directory, Integer.parseInt(arguments[2]));
+            case "close" -> closeUnderAppenders(directory);
+            case "load" -> load(directory, Long.parseLong(arguments[2]));
             default -> throw new IllegalArgumentException(arguments[0]);
         }
         System.out.println("done");
@@ -76,29 +76,29 @@ final class RealDiskMain {
     }
 
     // ST-16: appends until there is no space, reads, frees some, goes on.
-    private static void fillDisk(Path folder) throws IOException {
+    private static void fillDisk(Path directory) throws IOException {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(1 << 20)
                 .batchBytesMax(1 << 16)
                 .extentBytes(1 << 18)
                 .build();
-        final Path ballast = folder.resolve("ballast");
+        final Path ballast = directory.resolve("ballast");
         Files.write(ballast, new byte[2 << 20]);
-        final Path data = folder.resolve("data");
+        final Path data = directory.resolve("data");
         Log log = Log.open(data, config);
-        StorageException refused = null;
-        while (refused == null) {
+        StorageException rejected = null;
+        while (rejected == null) {
             try {
                 append(log);
                 if (log.logEndOffset() % 100 == 0) {
                     log.maintain();
                 }
             } catch (final StorageException e) {
-                refused = e;
+                rejected = e;
             }
         }
         final long end = log.logEndOffset();
-        System.out.println("refused at offset=" + end + ": " + refused);
+        System.out.println("refused at offset=" + end + ": " + rejected);
         require(end > 1000, "end=" + end);
         verify(log);
         Files.delete(ballast);
@@ -123,42 +123,42 @@ final class RealDiskMain {
     }
 
     // ST-16: the system allows no file of the size of a segment; logs of smaller ones go on.
-    private static void limitFiles(Path folder) {
+    private static void limitFiles(Path directory) {
         final LogConfig small =
                 LogConfig.builder().segmentBytes(1 << 18).batchBytesMax(1 << 16).build();
         final LogConfig large = LogConfig.builder().segmentBytes(1 << 20).build();
-        try (LogStore store = LogStore.open(folder.resolve("data"), LogStoreConfig.defaults())) {
+        try (LogStore store = LogStore.open(directory.resolve("data"), LogStoreConfig.defaults())) {
             final Log log = store.openLog(new TopicPartition("small", 0), TOPIC, small);
-            final Log refused = store.openLog(new TopicPartition("large", 0), TOPIC, large);
+            final Log rejected = store.openLog(new TopicPartition("large", 0), TOPIC, large);
             for (int i = 0; i < 500; i++) {
                 append(log);
             }
             try {
-                append(refused);
+                append(rejected);
                 throw new IllegalStateException("the file was not limited");
             } catch (final StorageException e) {
-                System.out.println("refused at offset=" + refused.logEndOffset() + ": " + e);
+                System.out.println("refused at offset=" + rejected.logEndOffset() + ": " + e);
             }
             for (int i = 0; i < 500; i++) {
                 append(log);
             }
             verify(log);
-            refused.close();
+            rejected.close();
         }
     }
 
     // Somebody cuts a file under a reader, under one who sums what he reads, under the scrubber, and under the
     // appender.
-    private static void cutFiles(Path folder) throws Exception {
+    private static void cutFiles(Path directory) throws Exception {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(1 << 20)
                 .batchBytesMax(1 << 16)
                 .retentionAge(LogConfig.FOREVER)
                 .build();
-        cutUnderThreads(folder.resolve("running"), config);
-        cutBetweenCalls(folder.resolve("new"), config, false);
-        cutBetweenCalls(folder.resolve("old"), config, true);
-        cutWithinABatch(folder.resolve("large"), config);
+        cutUnderThreads(directory.resolve("running"), config);
+        cutBetweenCalls(directory.resolve("new"), config, false);
+        cutBetweenCalls(directory.resolve("old"), config, true);
+        cutWithinABatch(directory.resolve("large"), config);
     }
 
     private static void cutUnderThreads(Path data, LogConfig config) throws Exception {
@@ -171,9 +171,9 @@ final class RealDiskMain {
             final Path first = segments(data).get(0);
             final AtomicInteger rounds = new AtomicInteger();
             final List<Thread> threads = new ArrayList<>();
-            threads.add(startUntilRefused("running reader", rounds, () -> scan(log)));
-            threads.add(startUntilRefused("running summing reader", rounds, () -> verify(log)));
-            threads.add(startUntilRefused("scrubber", new AtomicInteger(), () -> {
+            threads.add(startUntilRejected("running reader", rounds, () -> scan(log)));
+            threads.add(startUntilRejected("running summing reader", rounds, () -> verify(log)));
+            threads.add(startUntilRejected("scrubber", new AtomicInteger(), () -> {
                 store.maintain();
                 log.flush();
             }));
@@ -182,14 +182,14 @@ final class RealDiskMain {
             for (final Thread thread : threads) {
                 thread.join();
             }
-            final StorageException refused = refusalOf("owner", () -> append(log));
-            require(refused.getCause() instanceof CorruptLogException, "cause=" + refused.getCause());
+            final StorageException rejected = rejectionOf("owner", () -> append(log));
+            require(rejected.getCause() instanceof CorruptLogException, "cause=" + rejected.getCause());
         }
     }
 
     /** Does something until it is refused, and tells how. */
-    private static Thread startUntilRefused(String who, AtomicInteger rounds, Runnable action) {
-        final Thread thread = new Thread(() -> refusalOf(who, () -> {
+    private static Thread startUntilRejected(String who, AtomicInteger rounds, Runnable action) {
+        final Thread thread = new Thread(() -> rejectionOf(who, () -> {
             while (rounds.incrementAndGet() > 0) {
                 action.run();
             }
@@ -239,9 +239,9 @@ final class RealDiskMain {
         final List<Path> segments = segments(data);
         cut(segments.get(0));
         cut(segments.get(segments.size() - 1));
-        refusalOf("reader", () -> scan(log));
-        refusalOf("summing reader", () -> verify(log));
-        refusalOf("appender", () -> {
+        rejectionOf("reader", () -> scan(log));
+        rejectionOf("summing reader", () -> verify(log));
+        rejectionOf("appender", () -> {
             try {
                 for (int i = 0; i < 20_000; i++) {
                     append(log);
@@ -252,17 +252,17 @@ final class RealDiskMain {
             }
         });
         log.close();
-        final StorageException refused = refusalOf("opening", () -> Log.open(data, config));
-        require(refused instanceof CorruptLogException, "refused=" + refused);
+        final StorageException rejected = rejectionOf("opening", () -> Log.open(data, config));
+        require(rejected instanceof CorruptLogException, "refused=" + rejected);
     }
 
     /** The header of the batch can still be had, but not its record. */
-    private static void cutWithinABatch(Path folder, LogConfig config) throws IOException {
-        final Log log = Log.open(folder, config);
+    private static void cutWithinABatch(Path directory, LogConfig config) throws IOException {
+        final Log log = Log.open(directory, config);
         TestBatches.append(log, 0, "l".repeat(60_000));
-        cut(segments(folder).get(0));
-        refusalOf("reader of copies", () -> log.read(0, 1));
-        refusalOf("handler", () -> scan(log));
+        cut(segments(directory).get(0));
+        rejectionOf("reader of copies", () -> log.read(0, 1));
+        rejectionOf("handler", () -> scan(log));
         try {
             log.close();
         } catch (final StorageException e) {
@@ -271,18 +271,18 @@ final class RealDiskMain {
     }
 
     /** Threads that share a log append until somebody else closes it; each is told so. */
-    private static void closeUnderAppenders(Path folder) throws Exception {
+    private static void closeUnderAppenders(Path directory) throws Exception {
         final LogConfig config = LogConfig.builder().build();
         for (int round = 0; round < 150; round++) {
-            closeUnder(3, Log.open(folder.resolve("shared-" + round % 5)));
-            closeUnder(1, Log.open(folder.resolve("owned-" + round % 5), config));
+            closeUnder(3, Log.open(directory.resolve("shared-" + round % 5)));
+            closeUnder(1, Log.open(directory.resolve("owned-" + round % 5), config));
         }
     }
 
     private static void closeUnder(int appenders, Log log) throws InterruptedException {
         final byte[] value = new byte[20_000];
         final long before = log.logEndOffset();
-        final AtomicInteger refused = new AtomicInteger();
+        final AtomicInteger rejected = new AtomicInteger();
         final List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < appenders; i++) {
             final Thread thread = new Thread(() -> {
@@ -291,7 +291,7 @@ final class RealDiskMain {
                         Thread.onSpinWait();
                     }
                 } catch (final IllegalStateException e) {
-                    refused.incrementAndGet();
+                    rejected.incrementAndGet();
                 }
             });
             threads.add(thread);
@@ -304,7 +304,7 @@ final class RealDiskMain {
         for (final Thread thread : threads) {
             thread.join();
         }
-        require(refused.get() == appenders, "appenders=" + appenders + ", refused=" + refused);
+        require(rejected.get() == appenders, "appenders=" + appenders + ", refused=" + rejected);
     }
 
     private static long scan(Log log) {
@@ -332,7 +332,7 @@ final class RealDiskMain {
         }
     }
 
-    private static StorageException refusalOf(String who, Runnable action) {
+    private static StorageException rejectionOf(String who, Runnable action) {
         for (int i = 0; i < 10; i++) {
             try {
                 action.run();
@@ -350,8 +350,8 @@ final class RealDiskMain {
 
     // ST-17: leases are held across truncations, deletions of segments and of whole logs, and closes. Each of the logs
     // has an owner who does all that to it, while anybody reads it and another thread maintains the store.
-    private static void unmapUnderReaders(Path folder, long seed, int rounds) throws Exception {
-        try (LogStore store = hurriedStore(folder.resolve("data"), 3)) {
+    private static void unmapUnderReaders(Path directory, long seed, int rounds) throws Exception {
+        try (LogStore store = hurriedStore(directory.resolve("data"), 3)) {
             final AtomicReferenceArray<Log> logs = new AtomicReferenceArray<>(OWNERS);
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final AtomicBoolean isOver = new AtomicBoolean();
@@ -377,7 +377,7 @@ final class RealDiskMain {
             require(store.scrubbedBytes() > 0, "the scrubber took no part");
             require(store.pendingRemovals() == 0, "folders left: " + store.pendingRemovals());
         }
-        require(ownMappings(folder).isEmpty(), "mappings left: " + ownMappings(folder));
+        require(ownMappings(directory).isEmpty(), "mappings left: " + ownMappings(directory));
     }
 
     private static Thread start(AtomicReference<Throwable> failure, Runnable action) {
@@ -473,10 +473,10 @@ final class RealDiskMain {
     }
 
     // ST-18, ST-19: nothing is left of logs that are gone, and of mappings and files without a garbage collector.
-    private static void leak(Path folder, int cycles) throws Exception {
+    private static void leak(Path directory, int cycles) throws Exception {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(4096).batchBytesMax(2048).build();
-        final Path data = folder.resolve("data");
+        final Path data = directory.resolve("data");
         try (LogStore store = hurriedStore(data, 1024)) {
             final List<WeakReference<Log>> logs = new ArrayList<>();
             logs.add(cycle(store, config, 0));
@@ -488,7 +488,7 @@ final class RealDiskMain {
             }
             System.out.println("descriptors before=" + descriptors + ", after=" + descriptors());
             require(descriptors() <= descriptors + 5, "descriptors before=" + descriptors + ", after=" + descriptors());
-            require(ownMappings(folder).isEmpty(), "mappings left: " + ownMappings(folder));
+            require(ownMappings(directory).isEmpty(), "mappings left: " + ownMappings(directory));
             require(Thread.activeCount() <= threads, "threads=" + Thread.activeCount());
             // The store's own state notes how its clock went, which is hurried here: up to 1000 entries.
             require(bytesIn(data) <= bytes + 32 * 1024, "bytes before=" + bytes + ", after=" + bytesIn(data));
@@ -536,16 +536,16 @@ final class RealDiskMain {
         }
     }
 
-    private static List<String> ownMappings(Path folder) throws IOException {
+    private static List<String> ownMappings(Path directory) throws IOException {
         try (Stream<String> lines = Files.lines(Path.of("/proc/self/maps"))) {
-            return lines.filter(line -> line.contains(folder.toString()))
+            return lines.filter(line -> line.contains(directory.toString()))
                     .filter(line -> line.contains(".log") || line.contains("index"))
                     .toList();
         }
     }
 
-    private static long bytesIn(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static long bytesIn(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile)
                     .mapToLong(file -> file.toFile().length())
                     .sum();
@@ -553,9 +553,9 @@ final class RealDiskMain {
     }
 
     // Writes for ever, and tells how far it is, until it is killed.
-    private static void load(Path folder, long seed) {
+    private static void load(Path directory, long seed) {
         final SplittableRandom random = new SplittableRandom(seed);
-        final Log log = Log.open(folder, loadConfig());
+        final Log log = Log.open(directory, loadConfig());
         final AtomicBoolean isOver = new AtomicBoolean();
         final Thread maintenance = new Thread(() -> {
             while (!isOver.get()) {

@@ -58,12 +58,12 @@ class RealDiskTest {
         if (!problemOf(with(before, "true")).isEmpty()) {
             before = onSmallDisk(mount, "unshare", "--mount");
         }
-        final String refused = problemOf(with(before, "true"));
-        if (!refused.isEmpty()) {
+        final String rejected = problemOf(with(before, "true"));
+        if (!rejected.isEmpty()) {
             System.err.println("NOT RUN: RealDiskTest.shouldSurviveAFullDisk: mounting a tmpfs is not permitted here ("
-                    + refused + "); run the tests as root to have it");
+                    + rejected + "); run the tests as root to have it");
         }
-        assumeTrue(refused.isEmpty(), "mounting a tmpfs is not permitted: " + refused);
+        assumeTrue(rejected.isEmpty(), "mounting a tmpfs is not permitted: " + rejected);
         try (ForkedJvm jvm = ForkedJvm.start(before, folder, RealDiskMain.class, List.of("full", mount.toString()))) {
             final String text = jvm.awaitSuccess();
             assertTrue(text.contains("refused at offset="), text);

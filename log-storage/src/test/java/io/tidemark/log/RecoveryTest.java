@@ -37,16 +37,16 @@ class RecoveryTest {
     private static final int PAGE = 4096;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** A copy of the folder of a log that is still open: what a SIGKILL leaves, since the page cache stays. */
     private Path killed(int records) throws IOException {
-        try (Log log = Log.open(folder.resolve("live"), SMALL)) {
+        try (Log log = Log.open(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < records; i++) {
                 append(log, i / 50, value(i));
             }
-            final Path copy = folder.resolve("killed");
-            copy(folder.resolve("live"), copy);
+            final Path copy = directory.resolve("killed");
+            copy(directory.resolve("live"), copy);
             return copy;
         }
     }
@@ -159,7 +159,7 @@ class RecoveryTest {
         try (Log log = Log.open(copy, SMALL)) {
             assertEquals(expected(0, 10), records(log, 0));
             append(log, 0, value(10));
-            final Path again = folder.resolve("again");
+            final Path again = directory.resolve("again");
             copy(copy, again);
             try (Log other = Log.open(again, SMALL)) {
                 assertEquals(11, other.logEndOffset());
@@ -170,14 +170,14 @@ class RecoveryTest {
     // D-04: damage below the recovery point is reported with file and position, and nothing is cut.
     @Test
     void shouldReportDamageBelowTheRecoveryPoint() throws IOException {
-        final Path live = folder.resolve("live");
-        final Path copy = folder.resolve("killed");
+        final Path live = directory.resolve("live");
+        final Path copy = directory.resolve("killed");
         try (Log log = Log.open(live, SMALL)) {
             for (int i = 0; i < 20; i++) {
                 append(log, 0, value(i));
             }
             log.flush();
-            Files.createFile(folder.resolve("marker"));
+            Files.createFile(directory.resolve("marker"));
             copy(live, copy);
         }
         Files.writeString(copy.resolve(KAFKAS_POINTS), "0\n1\nlog 0 20\n");
@@ -205,7 +205,7 @@ class RecoveryTest {
     @Test
     void shouldClampARecoveryPointBeyondTheEnd() throws IOException {
         final Path copy = killed(30);
-        final Path again = folder.resolve("again");
+        final Path again = directory.resolve("again");
         Files.writeString(copy.resolve(KAFKAS_POINTS), "0\n1\nlog 0 5000\n");
         try (Log log = Log.open(copy, SMALL)) {
             assertEquals(expected(0, 30), records(log, 0));
@@ -226,14 +226,14 @@ class RecoveryTest {
 
     /** A log with 20 records, all forced and noted, whose process was killed, and a byte of one changed. */
     private Path damaged() throws IOException {
-        final Path copy = folder.resolve("killed");
-        try (Log log = Log.open(folder.resolve("live"), SMALL)) {
+        final Path copy = directory.resolve("killed");
+        try (Log log = Log.open(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < 20; i++) {
                 append(log, 0, value(i));
             }
             log.flush();
             log.maintain();
-            copy(folder.resolve("live"), copy);
+            copy(directory.resolve("live"), copy);
         }
         overwrite(lastSegment(copy), 1000, new byte[] {1, 2, 3});
         return copy;
@@ -242,7 +242,7 @@ class RecoveryTest {
     // D-04: one wrong character in a file of recovery points does not make forced records a torn tail that is cut.
     @ParameterizedTest
     @ValueSource(strings = {KAFKAS_POINTS, POINTS})
-    void shouldNotCutForcedRecordsWhenARecoveryPointIsDamaged(String name) throws IOException {
+    void shouldNotCutForcedRecordsWhenARecoveryPointIsCorrupt(String name) throws IOException {
         final Path copy = damaged();
         final String text = Files.readString(copy.resolve(name));
         assertTrue(text.startsWith("0\n1\nlog 0 20\n"), text);
@@ -273,11 +273,11 @@ class RecoveryTest {
     // broker counts incarnations.
     @Test
     void shouldNotBelieveTheMarkerOfAnEarlierRun() throws IOException {
-        final Path live = folder.resolve("live");
+        final Path live = directory.resolve("live");
         final Path marker = live.resolve("tidemark.clean-stop");
         Log.open(live, SMALL).close();
         final String old = Files.readString(marker);
-        final Path copy = folder.resolve("killed");
+        final Path copy = directory.resolve("killed");
         try (Log log = Log.open(live, SMALL)) {
             append(log, 0, "a");
             copy(live, copy);
@@ -295,7 +295,7 @@ class RecoveryTest {
     // ST-13, ST-35, D-02: derived files may be missing, empty, short, long, or of another segment.
     @Test
     void shouldServeTheSameWhateverTheDerivedFilesSay() throws IOException {
-        final Path live = folder.resolve("live");
+        final Path live = directory.resolve("live");
         try (Log log = Log.open(live, SMALL)) {
             for (int i = 0; i < 300; i++) {
                 append(log, i / 50, value(i));
@@ -310,13 +310,13 @@ class RecoveryTest {
         }
         assertTrue(derived.size() > 3);
         for (final Path file : derived) {
-            for (int damage = 0; damage < 5; damage++) {
-                final Path copy = folder.resolve(file.getFileName() + "-" + damage);
+            for (int corruption = 0; corruption < 5; corruption++) {
+                final Path copy = directory.resolve(file.getFileName() + "-" + corruption);
                 copy(live, copy);
-                damage(copy.resolve("log-0").resolve(file.getFileName()), damage, derived.get(1));
+                corruption(copy.resolve("log-0").resolve(file.getFileName()), corruption, derived.get(1));
                 try (Log log = Log.open(copy, SMALL)) {
-                    assertEquals(expected(0, 300), records(log, 0), file + " damage " + damage);
-                    assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " damage " + damage);
+                    assertEquals(expected(0, 300), records(log, 0), file + " damage " + corruption);
+                    assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " damage " + corruption);
                     try (LogSlice slice = new LogSlice()) {
                         for (int i = 0; i < 300; i++) {
                             assertTrue(log.read(i, 1, Long.MAX_VALUE, slice));
@@ -328,7 +328,7 @@ class RecoveryTest {
         }
     }
 
-    private static void damage(Path file, int kind, Path other) throws IOException {
+    private static void corruption(Path file, int kind, Path other) throws IOException {
         final byte[] bytes = Files.readAllBytes(file);
         switch (kind) {
             case 0 -> Files.delete(file);

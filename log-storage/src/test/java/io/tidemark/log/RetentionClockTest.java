@@ -26,7 +26,7 @@ class RetentionClockTest {
     private static final Duration YEARS = Duration.ofDays(14_600);
 
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path directory;
 
     private final TestTime time = new TestTime();
     private final FaultyFileSystem fileSystem = new FaultyFileSystem();
@@ -40,7 +40,7 @@ class RetentionClockTest {
     private LogStore open() {
         final LogStoreConfig config =
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build();
-        return LogStore.open(folder, config, fileSystem, time.epochClock(), time.nanoClock());
+        return LogStore.open(directory, config, fileSystem, time.epochClock(), time.nanoClock());
     }
 
     private static Log openLog(LogStore store) {
@@ -61,7 +61,7 @@ class RetentionClockTest {
         }
     }
 
-    private void startMachineAnew() {
+    private void startMachineAgain() {
         boots++;
         fileSystem.reboot("boot-" + boots);
     }
@@ -93,7 +93,7 @@ class RetentionClockTest {
         }
         time.jump(Duration.ofDays(days));
         if (isMachineNew) {
-            startMachineAnew();
+            startMachineAgain();
         }
         try (LogStore store = open()) {
             assertKeptForTenHours(store, openLog(store), 2);
@@ -115,14 +115,14 @@ class RetentionClockTest {
             appendMany(log, 3);
         }
         for (int run = 0; run < 2; run++) {
-            startMachineAnew();
+            startMachineAgain();
             try (LogStore store = open()) {
                 final Log log = openLog(store);
                 pass(store, HOUR);
                 assertEquals(0, log.logStartOffset());
             }
         }
-        startMachineAnew();
+        startMachineAgain();
         try (LogStore store = open()) {
             assertKeptForTenHours(store, openLog(store), 3);
         }
@@ -147,7 +147,7 @@ class RetentionClockTest {
                 store.abandon();
             }
             if (end.equals("RESTART") || end.equals("FAIL")) {
-                startMachineAnew();
+                startMachineAgain();
             }
             time.pass(Duration.ofMinutes(closedMinutes));
         }
@@ -160,7 +160,7 @@ class RetentionClockTest {
             appendMany(openLog(store), 5);
         }
         for (final String name : List.of("tidemark.properties", "tidemark.clean-stop")) {
-            Files.delete(folder.resolve(name));
+            Files.delete(directory.resolve(name));
         }
         time.pass(Duration.ofDays(30));
         try (LogStore store = open()) {

@@ -19,10 +19,10 @@ class SettingsEdgeTest {
     private static final UUID TOPIC = new UUID(1, 2);
 
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path directory;
 
     private int logs;
-    private int refused;
+    private int rejected;
 
     private static LogConfig.Builder small() {
         return LogConfig.builder().segmentBytes(4096).batchBytesMax(1024);
@@ -30,7 +30,7 @@ class SettingsEdgeTest {
 
     /** Makes, appends, restarts, retains, deletes, closes. */
     private void use(LogConfig config, LogStoreConfig storeConfig, String what) {
-        final Path own = folder.resolve("log-" + logs++);
+        final Path own = directory.resolve("log-" + logs++);
         final TestTime time = new TestTime();
         final SystemFileSystem fileSystem = new SystemFileSystem();
         try (LogStore store = LogStore.open(own, storeConfig, fileSystem, time.epochClock(), time.nanoClock())) {
@@ -55,7 +55,7 @@ class SettingsEdgeTest {
         }
     }
 
-    private static void assertRefused(String name, org.junit.jupiter.api.function.Executable build) {
+    private static void assertRejected(String name, org.junit.jupiter.api.function.Executable build) {
         final IllegalArgumentException error = assertThrows(IllegalArgumentException.class, build, name);
         assertTrue(String.valueOf(error.getMessage()).contains(name), error.getMessage());
     }
@@ -63,8 +63,8 @@ class SettingsEdgeTest {
     private void tryLog(String name, long least, long greatest, long value, LongFunction<LogConfig.Builder> setting) {
         final String what = name + "=" + value;
         if (value < least || value > greatest) {
-            assertRefused(name, () -> setting.apply(value).build());
-            refused++;
+            assertRejected(name, () -> setting.apply(value).build());
+            rejected++;
         } else {
             use(setting.apply(value).build(), LogStoreConfig.defaults(), what);
         }
@@ -89,8 +89,8 @@ class SettingsEdgeTest {
         };
         for (final Duration time : times) {
             if (time.compareTo(least) < 0 || time.compareTo(LogConfig.FOREVER) > 0) {
-                assertRefused(name, () -> setting.apply(time).build());
-                refused++;
+                assertRejected(name, () -> setting.apply(time).build());
+                rejected++;
             } else {
                 use(setting.apply(time).build(), LogStoreConfig.defaults(), name + "=" + time);
             }
@@ -99,7 +99,7 @@ class SettingsEdgeTest {
 
     // ST-27: whatever number a setting of a log has, it is refused by name, or the log works and closes.
     @Test
-    void shouldRefuseOrObeyEverySettingOfALog() {
+    void shouldRejectOrObeyEverySettingOfALog() {
         final int most = Integer.MAX_VALUE;
         // The fitting batch size first: else it would be that which is refused.
         tryInts(
@@ -127,15 +127,15 @@ class SettingsEdgeTest {
         tryTimes("segmentAge", Duration.ofMillis(1), small()::segmentAge);
         tryTimes("retentionAge", Duration.ZERO, small()::retentionAge);
         tryTimes("flushInterval", Duration.ofMillis(1), small()::flushInterval);
-        assertTrue(refused > 25 && logs > 20, () -> "refused=" + refused + ", logs=" + logs);
+        assertTrue(rejected > 25 && logs > 20, () -> "refused=" + rejected + ", logs=" + logs);
     }
 
     // ST-27: a segment smaller than one batch cannot be set, and a batch that is too large is refused by its size.
     @Test
-    void shouldRefuseASegmentSmallerThanABatch() {
-        assertRefused(
+    void shouldRejectASegmentSmallerThanABatch() {
+        assertRejected(
                 "batchBytesMax", () -> LogConfig.builder().segmentBytes(4096).build());
-        try (Log log = Log.open(folder, small().build())) {
+        try (Log log = Log.open(directory, small().build())) {
             final InvalidBatchException error =
                     assertThrows(InvalidBatchException.class, () -> TestBatches.append(log, 0, "x".repeat(1024)));
             assertTrue(String.valueOf(error.getMessage()).contains("1024"), error.getMessage());
@@ -145,7 +145,7 @@ class SettingsEdgeTest {
 
     // ST-27: the same for the settings of a whole folder.
     @Test
-    void shouldRefuseOrObeyEverySettingOfAStore() {
+    void shouldRejectOrObeyEverySettingOfAStore() {
         for (final int count : new int[] {-1, 0, 1, LogStoreConfig.MAPPINGS_MAX, LogStoreConfig.MAPPINGS_MAX + 1}) {
             tryStore(
                     "mappingsMax",
@@ -194,7 +194,7 @@ class SettingsEdgeTest {
                     bytes,
                     () -> LogStoreConfig.builder().bytesMax(bytes).build());
         }
-        assertRefused(
+        assertRejected(
                 "reserveBytes", () -> LogStoreConfig.builder().reserveBytes(-2).build());
         use(small().build(), LogStoreConfig.builder().reserveBytes(0).build(), "reserveBytes=0");
     }
@@ -204,7 +204,7 @@ class SettingsEdgeTest {
         if (isValid) {
             use(small().build(), config.get(), name + "=" + value);
         } else {
-            assertRefused(name, config::get);
+            assertRejected(name, config::get);
         }
     }
 }

@@ -36,14 +36,14 @@ class StoreScaleTest {
     private static final int WRITERS_MAX = Integer.getInteger("tidemark.writers", 20);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final TestTime time = new TestTime();
     private FaultyFileSystem fileSystem = new FaultyFileSystem();
 
     private LogStore open() {
         return LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder()
                         .writersMax(WRITERS_MAX)
                         .mappingsMax(50)
@@ -63,7 +63,7 @@ class StoreScaleTest {
             long count = 0;
             for (final Path file : files.toList()) {
                 try {
-                    count += Files.readSymbolicLink(file).startsWith(folder) ? 1 : 0;
+                    count += Files.readSymbolicLink(file).startsWith(directory) ? 1 : 0;
                 } catch (final IOException e) {
                     // The descriptor of the listing itself, or one that was closed meanwhile.
                 }
@@ -74,13 +74,13 @@ class StoreScaleTest {
 
     private long mappings() throws IOException {
         try (Stream<String> lines = Files.lines(Path.of("/proc/self/maps"))) {
-            return lines.filter(line -> line.contains(folder.toString())).count();
+            return lines.filter(line -> line.contains(directory.toString())).count();
         }
     }
 
     /** The greatest disk use of a folder of a log, in KiB. */
     private long diskUseMax() throws IOException {
-        final Process process = new ProcessBuilder("du", "-k", "-d1", folder.toString()).start();
+        final Process process = new ProcessBuilder("du", "-k", "-d1", directory.toString()).start();
         long greatest = 0;
         try (Stream<String> lines = process.inputReader().lines()) {
             for (final String line : lines.toList()) {
@@ -245,7 +245,7 @@ class StoreScaleTest {
         killed.maintain();
         killed.abandon();
         try (RandomAccessFile file = new RandomAccessFile(
-                folder.resolve("orders-7").resolve("00000000000000000000.log").toFile(), "rw")) {
+                directory.resolve("orders-7").resolve("00000000000000000000.log").toFile(), "rw")) {
             file.seek(70);
             file.write(99);
         }
@@ -291,10 +291,10 @@ class StoreScaleTest {
         append(log, 0, "a");
         append(log, 0, "b");
         killed.abandon();
-        final Path file = folder.resolve("orders-0").resolve("00000000000000000000.log");
+        final Path file = directory.resolve("orders-0").resolve("00000000000000000000.log");
         final long size = Files.size(file);
         final List<String> before = listing();
-        final LogStore dry = LogStore.openDryRun(folder);
+        final LogStore dry = LogStore.openDryRun(directory);
         final List<String> heard = new ArrayList<>();
         assertEquals(0, dry.recoverAll(CONFIG, Runnable::run, new RecoveryListener() {
             @Override
@@ -319,7 +319,7 @@ class StoreScaleTest {
     }
 
     private List<String> listing() throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             final List<String> lines = new ArrayList<>();
             for (final Path file : files.sorted().toList()) {
                 lines.add(file + " " + (Files.isDirectory(file) ? 0 : Files.size(file)));
@@ -335,7 +335,7 @@ class StoreScaleTest {
             store.life().beginIncarnation(3);
             append(store.openLog(name(0), TOPIC, CONFIG), 0, "a");
         }
-        final Path marker = folder.resolve("tidemark.clean-stop");
+        final Path marker = directory.resolve("tidemark.clean-stop");
         final byte[] old = Files.readAllBytes(marker);
         final LogStore killed = open();
         killed.life().beginIncarnation(4);

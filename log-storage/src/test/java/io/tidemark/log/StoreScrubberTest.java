@@ -36,7 +36,7 @@ class StoreScrubberTest {
     private static final String FIRST = "00000000000000000000.log";
 
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path directory;
 
     private final TestTime time = new TestTime();
     private final FaultyFileSystem disk = new FaultyFileSystem();
@@ -84,14 +84,14 @@ class StoreScrubberTest {
     // and where.
     @Test
     void shouldFailALogWhenAByteOfAClosedSegmentIsFlipped() throws IOException {
-        final Path whole = folder.resolve("whole");
+        final Path whole = directory.resolve("whole");
         final int size = TestBatches.batch("value-3-" + "v".repeat(300)).capacity();
         try (LogStore store = open(whole, Duration.ZERO)) {
             fill(store.openLog(ORDERS, TOPIC, SMALL), 60);
         }
         for (final int at : new int[] {0, 7, 8, 11, 12, 15, 16, 17, 20, 22, 26, 34, 42, 50, 52, 56, 60, 61, size - 1}) {
-            final Path data = folder.resolve("flipped-" + at);
-            Folders.copy(whole, data);
+            final Path data = directory.resolve("flipped-" + at);
+            Directories.copy(whole, data);
             final Path file = data.resolve(ORDERS.toString()).resolve(FIRST);
             try (LogStore store = open(data, INTERVAL)) {
                 final Log log = store.openLog(ORDERS, TOPIC, SMALL);
@@ -99,10 +99,10 @@ class StoreScrubberTest {
                 for (int i = 0; i < 2 * STEPS && !log.isFailed(); i++) {
                     maintain(store);
                 }
-                final StorageException refused = assertThrows(StorageException.class, () -> fill(log, 1), "byte " + at);
-                final Throwable failed = assertInstanceOf(CorruptLogException.class, refused.getCause());
-                final Throwable damage = assertInstanceOf(CorruptLogException.class, failed.getCause());
-                final String text = String.valueOf(damage.getMessage());
+                final StorageException rejected = assertThrows(StorageException.class, () -> fill(log, 1), "byte " + at);
+                final Throwable failed = assertInstanceOf(CorruptLogException.class, rejected.getCause());
+                final Throwable corruption = assertInstanceOf(CorruptLogException.class, failed.getCause());
+                final String text = String.valueOf(corruption.getMessage());
                 // A wrong offset or epoch may fit, and show by the next batch.
                 assertTrue(
                         text.contains("file=" + file + ", position=" + 3 * size + ", offset=3, ")
@@ -111,14 +111,14 @@ class StoreScrubberTest {
                 assertTrue(text.contains(", field="), text);
                 assertEquals(0, log.logStartOffset());
             }
-            Folders.deleteAll(data);
+            Directories.deleteAll(data);
         }
     }
 
     // Files that somebody cut or deleted, and places that the disk cannot read.
     @Test
     void shouldFailALogWhoseClosedSegmentCannotBeRead() throws IOException {
-        final Path data = folder.resolve("data");
+        final Path data = directory.resolve("data");
         final Path file = data.resolve(ORDERS.toString()).resolve(FIRST);
         final List<String> problems =
                 List.of("the file ends at 1000 instead of ", "the file is missing", "the disk cannot read it");
@@ -137,23 +137,23 @@ class StoreScrubberTest {
                     default -> disk.failAll(Call.READ, file::equals, new IOException("Input/output error"));
                 }
                 maintainForAnInterval(store);
-                final StorageException refused = assertThrows(StorageException.class, log::flush, problem);
-                final Throwable failed = assertInstanceOf(CorruptLogException.class, refused.getCause());
+                final StorageException rejected = assertThrows(StorageException.class, log::flush, problem);
+                final Throwable failed = assertInstanceOf(CorruptLogException.class, rejected.getCause());
                 assertTrue(String.valueOf(failed.getCause()).contains(problem), () -> "" + failed.getCause());
                 disk.heal();
             }
-            Folders.deleteAll(data);
+            Directories.deleteAll(data);
         }
     }
 
     // A place that can be read at the second attempt is no damage, and neither is a file that cannot be opened now.
     @Test
     void shouldNotFailALogForAGlance() throws IOException {
-        try (LogStore store = open(folder, INTERVAL)) {
+        try (LogStore store = open(directory, INTERVAL)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             fill(log, 60);
             maintain(store);
-            final Path file = folder.resolve(ORDERS.toString()).resolve(FIRST);
+            final Path file = directory.resolve(ORDERS.toString()).resolve(FIRST);
             for (int i = 0; i < 3; i++) {
                 disk.failNth(Call.READ, file::equals, 1, new IOException("Input/output error"));
                 maintainForAnInterval(store);
@@ -173,7 +173,7 @@ class StoreScrubberTest {
     // The disk is read evenly: everything once in an interval, nothing at once, and nothing when that is switched off.
     @Test
     void shouldReadNoFasterThanTheIntervalAsks() {
-        try (LogStore store = open(folder, INTERVAL)) {
+        try (LogStore store = open(directory, INTERVAL)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             fill(log, 1200);
             maintain(store);
@@ -195,7 +195,7 @@ class StoreScrubberTest {
             }
             assertTrue(disk.readBytes() - paused <= 128 * 1024, () -> "read=" + (disk.readBytes() - paused));
         }
-        try (LogStore store = open(folder, Duration.ZERO)) {
+        try (LogStore store = open(directory, Duration.ZERO)) {
             store.openLog(ORDERS, TOPIC, SMALL);
             maintain(store);
             final long before = disk.readBytes();
@@ -209,8 +209,8 @@ class StoreScrubberTest {
     @Test
     void shouldGetToTheLastSegmentAlthoughNoProcessLivesForAnInterval() throws IOException {
         final Path damaged =
-                folder.resolve(new TopicPartition("t", 3).toString()).resolve(FIRST);
-        try (LogStore store = open(folder, Duration.ZERO)) {
+                directory.resolve(new TopicPartition("t", 3).toString()).resolve(FIRST);
+        try (LogStore store = open(directory, Duration.ZERO)) {
             for (int i = 0; i < 5; i++) {
                 fill(store.openLog(new TopicPartition("t", i), TOPIC, SMALL), 60);
             }
@@ -218,7 +218,7 @@ class StoreScrubberTest {
         flip(damaged, 1000);
         boolean isFound = false;
         for (int life = 0; life < 100 && !isFound; life++) {
-            try (LogStore store = open(folder, INTERVAL)) {
+            try (LogStore store = open(directory, INTERVAL)) {
                 final List<Log> logs = new ArrayList<>();
                 for (int i = 0; i < 5; i++) {
                     logs.add(store.openLog(new TopicPartition("t", i), TOPIC, SMALL));
@@ -243,7 +243,7 @@ class StoreScrubberTest {
                 StalledFileSystem.Call.CREATE,
                 path -> isTruncating.get() && path.toString().endsWith(".log"));
         try (LogStore store = LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().scrubInterval(INTERVAL).build(),
                 stalled.fileSystem(),
                 time.epochClock(),
@@ -283,7 +283,7 @@ class StoreScrubberTest {
     void shouldNeverAccuseAHealthyLog() {
         for (long seed = 1; seed <= 3; seed++) {
             final SplittableRandom random = new SplittableRandom(seed);
-            final Path data = folder.resolve("seed-" + seed);
+            final Path data = directory.resolve("seed-" + seed);
             try (LogStore store = open(data, INTERVAL)) {
                 for (int step = 0; step < 600; step++) {
                     final TopicPartition partition = new TopicPartition("t", random.nextInt(3));

@@ -23,7 +23,7 @@ class SymbolicLinkDeletionTest {
         Files.createSymbolicLink(data.resolve("t-2"), outside.resolve("absent"));
         final SystemFileSystem disk = new SystemFileSystem();
         for (final Path partition : disk.list(data)) {
-            new LogFolders(disk, data).deleteTree(partition);
+            new LogDirectories(disk, data).deleteTree(partition);
         }
         assertEquals(List.of(), disk.list(data));
         assertEquals("kept", Files.readString(kept));

@@ -17,8 +17,8 @@ final class TestClock {
     }
 
     /** A store on the machine's file system that goes by this clock. */
-    LogStore store(Path folder) {
+    LogStore store(Path directory) {
         return LogStore.open(
-                folder, LogStoreConfig.defaults(), new SystemFileSystem(), () -> timeMs, SystemNanoClock.INSTANCE);
+                directory, LogStoreConfig.defaults(), new SystemFileSystem(), () -> timeMs, SystemNanoClock.INSTANCE);
     }
 }

@@ -29,7 +29,7 @@ class TimestampLookupTest {
             .build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** One batch whose records have these timestamps. */
     static BatchBuilder timed(Compression compression, int valueBytes, long... timestamps) {
@@ -68,7 +68,7 @@ class TimestampLookupTest {
     // in the middle; a clean restart and one after a kill; every time the same answers.
     @Test
     void shouldFindTheFirstRecordThatIsNotOlder() throws IOException {
-        final Path live = folder.resolve("live");
+        final Path live = directory.resolve("live");
         try (Log log = Log.open(live, SMALL)) {
             assertFound(log);
             for (final long timestamp : new long[] {10, 5, 20, 15, 20, 20, 7}) {
@@ -83,10 +83,10 @@ class TimestampLookupTest {
             append(log, 3, 12);
             log.maintain();
             assertFound(log, 10L, 9L, 5L, 4L, 3L, 12L);
-            copy(live, folder.resolve("killed"));
+            copy(live, directory.resolve("killed"));
         }
         for (final String which : List.of("live", "killed", "live")) {
-            try (Log log = Log.open(folder.resolve(which), SMALL)) {
+            try (Log log = Log.open(directory.resolve(which), SMALL)) {
                 assertEquals(which.equals("killed"), log.recoveryReport().scanned());
                 assertFound(log, 10L, 9L, 5L, 4L, 3L, 12L);
             }
@@ -96,13 +96,13 @@ class TimestampLookupTest {
     // ST-39: the time index of a closed segment has no padding, grows in both columns and ends with the greatest pair.
     @Test
     void shouldLeaveTimeIndexesWithoutPadding() throws IOException {
-        try (Log log = Log.open(folder, SMALL)) {
+        try (Log log = Log.open(directory, SMALL)) {
             for (int i = 0; i < 60; i++) {
                 append(log, 100 + (i * 37) % 50);
             }
         }
         int files = 0;
-        for (final Path file : files(folder, ".timeindex")) {
+        for (final Path file : files(directory, ".timeindex")) {
             final ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             assertTrue(bytes.hasRemaining() && bytes.remaining() % 12 == 0, file.toString());
             long timestamp = -1;
@@ -123,7 +123,7 @@ class TimestampLookupTest {
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldLookIntoBatches(Compression compression) {
-        try (Log log = Log.open(folder, LogConfig.defaults())) {
+        try (Log log = Log.open(directory, LogConfig.defaults())) {
             final BatchBuilder batch = timed(compression, 300, 50, 40, 70, 60, 90);
             assertEquals(
                     compression,
@@ -144,7 +144,7 @@ class TimestampLookupTest {
         final TestClock clock = new TestClock(1000);
         final LogConfig config =
                 LogConfig.builder().timestampType(TimestampType.APPEND_TIME).build();
-        try (LogStore store = clock.store(folder);
+        try (LogStore store = clock.store(directory);
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
             append(log, 5, 9_999_999, 6);
             clock.set(2000);
@@ -164,7 +164,7 @@ class TimestampLookupTest {
         final LogConfig config = LogConfig.builder()
                 .timestampDifferenceMax(Duration.ofSeconds(1))
                 .build();
-        try (LogStore store = new TestClock(10_000).store(folder);
+        try (LogStore store = new TestClock(10_000).store(directory);
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
             for (final long timestamp : new long[] {9_000, 8_999, 11_000, 11_001, Long.MAX_VALUE, 0}) {
                 append(log, timestamp);
@@ -192,7 +192,7 @@ class TimestampLookupTest {
                     .indexIntervalBytes(1 + random.nextInt(600))
                     .indexBytes(24 + random.nextInt(200))
                     .build();
-            walk(random, folder.resolve("run-" + run), config);
+            walk(random, directory.resolve("run-" + run), config);
         }
     }
 

@@ -26,14 +26,14 @@ public final class Broker implements AutoCloseable {
     private static final Duration LISTENER_WAIT = Duration.ofSeconds(2);
 
     private final BrokerConfig config;
-    private final BrokerParts parts;
+    private final BrokerLifecycle parts;
     private final int port;
     private final EmbeddedClients clients;
     private final BrokerMonitor monitor;
     private final Object closeLock = new Object();
     private boolean isClosed;
 
-    private Broker(BrokerConfig config, BrokerParts parts, BrokerMonitor monitor, int port) {
+    private Broker(BrokerConfig config, BrokerLifecycle parts, BrokerMonitor monitor, int port) {
         this.config = config;
         this.parts = parts;
         this.monitor = monitor;
@@ -93,7 +93,7 @@ public final class Broker implements AutoCloseable {
 
     private static Broker launch(BrokerConfig config, Optional<Coordination> shared, List<BrokerListener> listeners) {
         BrokerMonitor monitor = new BrokerMonitor(config);
-        BrokerParts parts = new BrokerParts(config, monitor);
+        BrokerLifecycle parts = new BrokerLifecycle(config, monitor);
         try {
             listeners.forEach(monitor::addListener);
             Broker broker = new Broker(config, parts, monitor, parts.start(shared));

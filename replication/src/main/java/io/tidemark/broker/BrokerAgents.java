@@ -14,7 +14,7 @@ import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneConfig;
 import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneCounters;
-import io.tidemark.pipeline.LaneDoors;
+import io.tidemark.pipeline.ConnectionHandoff;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.pipeline.LeaseRule;
 import io.tidemark.transport.TransportFactory;
@@ -116,7 +116,7 @@ final class BrokerAgents {
             conductor.lookAfter(nowNs);
             this.coordination.renewWatches(nowNs);
         });
-        LaneDoors doors = new LaneDoors(config.lanes());
+        ConnectionHandoff doors = new ConnectionHandoff(config.lanes());
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
             laneCounters.add(counters);
@@ -139,9 +139,9 @@ final class BrokerAgents {
         }
         // Only the lane that has the log does anything about it.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));
-        store.onDamage((log, damage) -> {
+        store.onDamage((log, corruption) -> {
             // The lane knows whether another replica can take over.
-            lanes.forEach(lane -> lane.proxy().logDamaged(log, damage));
+            lanes.forEach(lane -> lane.proxy().logCorrupt(log, corruption));
             return false;
         });
     }
@@ -173,7 +173,7 @@ final class BrokerAgents {
         }
         OptionalInt owner = opened.life().identity().nodeId();
         if (owner.isPresent() && owner.getAsInt() != config.brokerId()) {
-            BrokerStartException refused = new BrokerStartException(
+            BrokerStartException rejected = new BrokerStartException(
                     "data folder belongs to another broker: dataDirectory=" + config.dataDirectory()
                             + ", folderBrokerId=" + owner.getAsInt() + ", brokerId=" + config.brokerId()
                             + "; start broker " + owner.getAsInt() + " with it, or give broker " + config.brokerId()
@@ -181,9 +181,9 @@ final class BrokerAgents {
             try {
                 opened.close();
             } catch (StorageException failed) {
-                refused.addSuppressed(failed);
+                rejected.addSuppressed(failed);
             }
-            throw refused;
+            throw rejected;
         }
         return opened;
     }

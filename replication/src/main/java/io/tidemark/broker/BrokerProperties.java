@@ -29,7 +29,7 @@ final class BrokerProperties {
             Map.entry("replica.lag.max.records", (builder, text) -> builder.replicaLagMaxRecords(count(text))),
             Map.entry("on.coordination.loss", (builder, text) -> builder.onCoordinationLoss(onLoss(text))),
             Map.entry("min.isr", (builder, text) -> builder.minIsr(number(text))),
-            Map.entry("delete.topic.enable", (builder, text) -> builder.deleteTopicEnable(truth(text))),
+            Map.entry("delete.topic.enable", (builder, text) -> builder.deleteTopicEnable(model(text))),
             Map.entry("segment.bytes", (builder, text) -> builder.segmentBytes(number(text))),
             Map.entry("index.interval.bytes", (builder, text) -> builder.indexIntervalBytes(number(text))),
             Map.entry("batch.bytes.max", (builder, text) -> builder.batchBytesMax(number(text))),
@@ -51,7 +51,7 @@ final class BrokerProperties {
             Map.entry("start.timeout.ms", (builder, text) -> builder.startTimeout(millis(text))),
             Map.entry("close.timeout.ms", (builder, text) -> builder.closeTimeout(millis(text))),
             Map.entry("auto.leader.rebalance.enable", (builder, text) -> {
-                boolean isOn = truth(text);
+                boolean isOn = model(text);
                 builder.controller(config -> config.withAutoLeaderRebalance(isOn));
             }),
             Map.entry("leader.imbalance.percent", (builder, text) -> {
@@ -119,7 +119,7 @@ final class BrokerProperties {
         return Integer.parseInt(text);
     }
 
-    private static boolean truth(String text) {
+    private static boolean model(String text) {
         return switch (text) {
             case "true" -> true;
             case "false" -> false;

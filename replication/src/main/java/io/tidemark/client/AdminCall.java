@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.transport.Frame;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the controller for a change of the cluster. */
-final class AdminCall extends Call<AdminAnswer> {
+final class AdminCall extends Call<AdminReply> {
     private final AdminCommand command;
     private final Metadata metadata;
     private final ErrorCode doneBefore;
@@ -36,14 +36,14 @@ final class AdminCall extends Call<AdminAnswer> {
 
     @Override
     @Nullable
-    BrokerLink target(ClusterView view, BrokerLinks links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
         final HostPort address = view.address(view.cluster().controller());
         if (address == null) {
             again(ErrorCode.NOT_CONTROLLER, "no broker is known to be the controller");
             metadata.refresh();
             return null;
         }
-        final BrokerLink link = links.link(address);
+        final BrokerConnection link = links.link(address);
         if (!link.isReady()) {
             // The controller may be gone; somebody else may be known to have taken over.
             metadata.refresh();
@@ -59,15 +59,15 @@ final class AdminCall extends Call<AdminAnswer> {
 
     @Override
     void decode(MessageReader messages, Frame frame) {
-        final AdminAnswer reply =
-                AdminAnswer.decode(messages.adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
+        final AdminReply reply =
+                AdminReply.decode(messages.adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
         final ErrorCode code = reply.code();
         final String message = reply.message().isEmpty() ? code.text() : reply.message();
         if (isRejection(code)) {
             unresolved.decrementAndGet();
         }
         if (code == ErrorCode.NONE || (code == doneBefore && outcomeUnknown())) {
-            answer(new AdminAnswer(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
+            answer(new AdminReply(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
         } else if (code == ErrorCode.UNKNOWN_TOPIC) {
             // The controller has read all topics; no other broker knows better.
             fail(new UnknownTopicException(message));

@@ -46,7 +46,7 @@ abstract class Call<T> implements ReplyHandler {
      * @param nowNs now
      * @return null if none can be asked now
      */
-    abstract @Nullable BrokerLink target(ClusterView view, BrokerLinks links, long nowNs);
+    abstract @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs);
 
     /**
      * Writes the request.
@@ -132,7 +132,7 @@ abstract class Call<T> implements ReplyHandler {
      * @param nowNs now
      * @return true when it has ended
      */
-    final boolean tick(ClusterView view, BrokerLinks links, MessageWriter writer, long nowNs) {
+    final boolean tick(MetadataSnapshot view, BrokerConnections links, MessageWriter writer, long nowNs) {
         if (result.isDone()) {
             return true;
         }
@@ -152,7 +152,7 @@ abstract class Call<T> implements ReplyHandler {
         if (asked || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {
             return false;
         }
-        final BrokerLink link = target(view, links, nowNs);
+        final BrokerConnection link = target(view, links, nowNs);
         if (link != null && link.readyOrConnect(nowNs)) {
             asked = true;
             final long correlationId = link.nextCorrelationId();

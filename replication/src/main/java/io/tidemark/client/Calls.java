@@ -8,14 +8,14 @@ import java.util.List;
 final class Calls {
     private final List<Call<?>> calls = new ArrayList<>();
     private final MessageWriter writer = new MessageWriter();
-    private final BrokerLinks links;
+    private final BrokerConnections links;
 
     /**
      * No calls.
      *
      * @param links to ask by
      */
-    Calls(BrokerLinks links) {
+    Calls(BrokerConnections links) {
         this.links = links;
     }
 
@@ -46,7 +46,7 @@ final class Calls {
      * @param view what is known
      * @param nowNs now
      */
-    void tick(ClusterView view, long nowNs) {
+    void tick(MetadataSnapshot view, long nowNs) {
         // Ends of calls may begin others, which have their first turn in the next cycle.
         for (int i = calls.size() - 1; i >= 0; i--) {
             if (calls.get(i).tick(view, links, writer, nowNs)) {

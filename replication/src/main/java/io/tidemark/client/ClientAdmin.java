@@ -1,6 +1,6 @@
 package io.tidemark.client;
 
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
@@ -61,9 +61,9 @@ final class ClientAdmin implements Admin {
                     AdminRequests.createTopic(topic, brokerTimeoutMs()),
                     ErrorCode.TOPIC_EXISTS,
                     deadlineNs);
-        } catch (TidemarkException refused) {
-            if (refused.reason() != ErrorCode.TOPIC_EXISTS || !topic.ifNotExists()) {
-                throw refused;
+        } catch (TidemarkException rejected) {
+            if (rejected.reason() != ErrorCode.TOPIC_EXISTS || !topic.ifNotExists()) {
+                throw rejected;
             }
             isCreated = false;
         }
@@ -166,14 +166,14 @@ final class ClientAdmin implements Admin {
     private List<PartitionOutcome> partitions(
             String what, AdminOperation operation, List<AdminCommand.Target> targets) {
         final AdminCommand command = AdminRequests.partitions(operation, targets, brokerTimeoutMs());
-        final AdminAnswer answer = change(what, command, ErrorCode.NONE, deadlineNs());
+        final AdminReply answer = change(what, command, ErrorCode.NONE, deadlineNs());
         return answer.results().stream()
                 .map(result ->
                         new PartitionOutcome(result.topic(), result.partition(), result.code(), result.message()))
                 .toList();
     }
 
-    private AdminAnswer change(String what, AdminCommand command, ErrorCode doneBefore, long deadlineNs) {
+    private AdminReply change(String what, AdminCommand command, ErrorCode doneBefore, long deadlineNs) {
         final AdminCall call = new AdminCall(what, command, doneBefore, context.metadata(), deadlineNs);
         try {
             return context.agent().ask(call);

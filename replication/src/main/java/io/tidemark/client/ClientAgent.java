@@ -46,7 +46,7 @@ final class ClientAgent implements Agent, IdleStrategy {
      */
     record Context(
             ClientAgent agent,
-            BrokerLinks links,
+            BrokerConnections links,
             Metadata metadata,
             Calls calls,
             long requestTimeoutNs,
@@ -136,8 +136,8 @@ final class ClientAgent implements Agent, IdleStrategy {
         thread = Thread.currentThread();
         final Transport opened = transports.open(roleName());
         transport = opened;
-        final BrokerLinks links =
-                new BrokerLinks(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()), cluster);
+        final BrokerConnections links =
+                new BrokerConnections(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()), cluster);
         deadlinesAtNs = clocks.nanoClock().nanoTime();
         final Context made = new Context(
                 this, links, new Metadata(), new Calls(links), Deadlines.durationNs(config.requestTimeout()), clocks);
@@ -311,7 +311,7 @@ final class ClientAgent implements Agent, IdleStrategy {
      *
      * @return an immutable view
      */
-    ClusterView view() {
+    MetadataSnapshot view() {
         return started.join().metadata.view();
     }
 

@@ -304,7 +304,7 @@ final class ClientProducer implements Producer {
             }
             queues = topics.computeIfAbsent(topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs));
         }
-        final ClusterView view = metadata.view();
+        final MetadataSnapshot view = metadata.view();
         if (partition != BY_KEY) {
             return queues.explicit(view, (int) partition);
         }

@@ -30,7 +30,7 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
 
     @Override
     @Nullable
-    BrokerLink target(ClusterView view, BrokerLinks links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
         final HostPort address = view.address(broker);
         if (address == null) {
             again(ErrorCode.REQUEST_TIMED_OUT, "no live broker has this id: broker=" + broker);

@@ -101,7 +101,7 @@ final class Fetcher {
 
     private boolean fetch(AssignedPartition partition) {
         final LeaderRoute route = partition.fetchRoute();
-        final BrokerLink link =
+        final BrokerConnection link =
                 route.find(context.metadata().view(), context.links(), partition.topic(), partition.partition());
         final UUID topicId = route.topicId();
         if (context.metadata().isGone(partition.topic())) {

@@ -32,7 +32,7 @@ final class InitProducerIdCall extends Call<InitProducerIdCall.Granted> {
 
     @Override
     @Nullable
-    BrokerLink target(ClusterView view, BrokerLinks links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
         return links.any(view, nowNs);
     }
 

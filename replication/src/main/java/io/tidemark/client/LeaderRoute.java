@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderRoute {
     private final boolean forReads;
-    private @Nullable ClusterView seen;
-    private @Nullable BrokerLink link;
+    private @Nullable MetadataSnapshot seen;
+    private @Nullable BrokerConnection link;
     private @Nullable UUID topicId;
     private int leaderEpoch = -1;
 
@@ -38,7 +38,7 @@ final class LeaderRoute {
      * @return the link to its leader; null if it has none, or is not known
      */
     @Nullable
-    BrokerLink find(ClusterView view, BrokerLinks links, String topic, int partition) {
+    BrokerConnection find(MetadataSnapshot view, BrokerConnections links, String topic, int partition) {
         if (view != seen) {
             seen = view;
             link = null;

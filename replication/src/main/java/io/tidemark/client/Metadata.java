@@ -23,7 +23,7 @@ final class Metadata {
 
     private final Set<String> topics = new HashSet<>();
     private final Map<String, Integer> misses = new HashMap<>();
-    private volatile ClusterView view = ClusterView.EMPTY;
+    private volatile MetadataSnapshot view = MetadataSnapshot.EMPTY;
     private @Nullable MetadataCall call;
     private boolean wanted = true;
     private boolean asked;
@@ -34,7 +34,7 @@ final class Metadata {
      *
      * @return an immutable view
      */
-    ClusterView view() {
+    MetadataSnapshot view() {
         return view;
     }
 

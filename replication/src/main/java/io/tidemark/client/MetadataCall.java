@@ -29,7 +29,7 @@ final class MetadataCall extends Call<MetadataReplyReader> {
 
     @Override
     @Nullable
-    BrokerLink target(ClusterView view, BrokerLinks links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
         return links.any(view, nowNs);
     }
 

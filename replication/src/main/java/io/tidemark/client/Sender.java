@@ -29,7 +29,7 @@ final class Sender {
 
     private final ProducerConfig config;
     private final BatchPool pool;
-    private final BrokerLinks links;
+    private final BrokerConnections links;
     private final Metadata metadata;
     private final Calls calls;
     private final long requestTimeoutNs;
@@ -158,7 +158,7 @@ final class Sender {
     }
 
     private int send(PartitionQueue queue) {
-        final BrokerLink link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
+        final BrokerConnection link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
         if (link == null || !link.readyOrConnect(nowNs)) {
             metadata.refresh();
             return 0;
@@ -221,7 +221,7 @@ final class Sender {
         }
     }
 
-    private void send(PartitionQueue queue, ProducerBatch batch, BrokerLink link) {
+    private void send(PartitionQueue queue, ProducerBatch batch, BrokerConnection link) {
         final UUID topicId = queue.route().topicId();
         if (topicId == null) {
             throw new IllegalStateException("leader known without topic: topic=" + queue.topic());
@@ -302,7 +302,7 @@ final class Sender {
     }
 
     private String failureOfRoute(PartitionQueue queue) {
-        final BrokerLink link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
+        final BrokerConnection link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
         return link == null ? "the partition has no live leader" : link.address() + ": " + link.lastFailure();
     }
 
@@ -385,7 +385,7 @@ final class Sender {
             case STORED -> batch.succeed(baseOffset);
             case RETRY_NOT_STORED -> retry(batch, code, text, false);
             case RETRY_MAYBE_STORED -> retry(batch, code, text, true);
-            case SEQUENCE -> onSequenceRefused(queue, batch, code, text);
+            case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
             case REFUSED -> {
                 final String message = "refused by the broker: topic=" + queue.topic() + ", partition="
                         + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
@@ -418,7 +418,7 @@ final class Sender {
         return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
     }
 
-    private void onSequenceRefused(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
+    private void onSequenceRejected(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
         if (isFirstUnsettled(queue, batch) || identity.isDraining()) {
             if (batch.maybeStored()) {
                 batch.fail(new DeliveryTimeoutException("outcome unknown, the broker cannot tell: topic="

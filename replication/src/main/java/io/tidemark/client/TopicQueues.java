@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The queues of one producer for one topic, and the choice between them. Any thread. */
 final class TopicQueues {
-    private record Choice(ClusterView view, int partitionCount, List<Integer> withLeader) {}
+    private record Choice(MetadataSnapshot view, int partitionCount, List<Integer> withLeader) {}
 
     private final String topic;
     private final BatchPool pool;
@@ -31,7 +31,7 @@ final class TopicQueues {
     }
 
     /** The queue of the partition that a key with this {@link Murmur2} hash selects. */
-    PartitionQueue byKeyHash(ClusterView view, int hash) {
+    PartitionQueue byKeyHash(MetadataSnapshot view, int hash) {
         final int count = choice(view).partitionCount;
         if (count == 0) {
             throw noPartitions();
@@ -40,7 +40,7 @@ final class TopicQueues {
     }
 
     /** The queue of the next partition in turn that has a leader, or of any partition if none has. */
-    PartitionQueue next(ClusterView view) {
+    PartitionQueue next(MetadataSnapshot view) {
         final Choice known = choice(view);
         if (known.partitionCount == 0) {
             throw noPartitions();
@@ -64,7 +64,7 @@ final class TopicQueues {
      * @return its queue
      * @throws IllegalArgumentException if the topic has no such partition
      */
-    PartitionQueue explicit(ClusterView view, int partition) {
+    PartitionQueue explicit(MetadataSnapshot view, int partition) {
         final int count = choice(view).partitionCount;
         if (partition < 0 || partition >= count) {
             throw new IllegalArgumentException("no such partition: topic=" + topic + ", partition=" + partition
@@ -78,12 +78,12 @@ final class TopicQueues {
                 "topic without partitions: topic=" + topic + ", partitionCount=0; the record was not sent");
     }
 
-    private Choice choice(ClusterView view) {
+    private Choice choice(MetadataSnapshot view) {
         final Choice known = choice;
         return known != null && known.view == view ? known : updateChoice(view);
     }
 
-    private Choice updateChoice(ClusterView view) {
+    private Choice updateChoice(MetadataSnapshot view) {
         final TopicDescription description = view.topic(topic);
         final int count = description == null ? 0 : description.partitions().size();
         final List<Integer> withLeader = description == null

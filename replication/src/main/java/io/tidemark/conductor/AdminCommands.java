@@ -2,7 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.controller.AddPartitions;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.AdminWish;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
@@ -11,7 +11,7 @@ import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.partition.Durability;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -37,7 +37,7 @@ final class AdminCommands {
      * @throws IllegalArgumentException if the operation or a setting is not known or is no value of its kind; the
      *     message says which
      */
-    static AdminWish wish(AdminCommand command, int minIsrDefault) {
+    static ControllerRequest wish(AdminCommand command, int minIsrDefault) {
         AdminOperation operation = AdminOperation.of(command.operation())
                 .orElseThrow(() -> new IllegalArgumentException("unknown operation: operation=" + command.operation()
                         + "; the client is newer than the broker, update the brokers"));
@@ -53,7 +53,7 @@ final class AdminCommands {
         };
     }
 
-    private static AdminWish createTopic(AdminCommand command, int minIsrDefault) {
+    private static ControllerRequest createTopic(AdminCommand command, int minIsrDefault) {
         checkKeys(
                 command,
                 AdminSettings.PARTITIONS,
@@ -76,7 +76,7 @@ final class AdminCommands {
                 TopicConfig.DEFAULT.with(command.settings()));
     }
 
-    private static AdminWish addPartitions(AdminCommand command) {
+    private static ControllerRequest addPartitions(AdminCommand command) {
         checkKeys(command, AdminSettings.PARTITIONS, AdminSettings.PLACEMENT);
         int first = command.targets().isEmpty() ? 0 : command.targets().get(0).partition();
         return new AddPartitions(
@@ -86,7 +86,7 @@ final class AdminCommands {
                 assignment(command, first));
     }
 
-    private static AdminWish deleteTopic(AdminCommand command) {
+    private static ControllerRequest deleteTopic(AdminCommand command) {
         checkKeys(command, AdminSettings.TOPIC_ID);
         String text = command.settings().get(AdminSettings.TOPIC_ID);
         try {
@@ -97,7 +97,7 @@ final class AdminCommands {
         }
     }
 
-    private static AdminWish partitions(AdminCommand command, PartitionChanges.Kind kind) {
+    private static ControllerRequest partitions(AdminCommand command, PartitionChanges.Kind kind) {
         checkKeys(command);
         boolean isForAll = command.targets().isEmpty();
         if (isForAll && (kind == PartitionChanges.Kind.REASSIGN || kind == PartitionChanges.Kind.ELECT_UNCLEAN)) {
@@ -114,7 +114,7 @@ final class AdminCommands {
                         .toList());
     }
 
-    private static AdminAnswer.Result result(PartitionResult one) {
+    private static AdminReply.Result result(PartitionResult one) {
         ErrorCode code = switch (one.outcome()) {
             case DONE -> ErrorCode.NONE;
             case NO_CHANGE -> ErrorCode.NO_CHANGE;
@@ -122,7 +122,7 @@ final class AdminCommands {
             case UNKNOWN -> ErrorCode.UNKNOWN_TOPIC;
             case BUSY -> ErrorCode.BACK_PRESSURE;
         };
-        return new AdminAnswer.Result(one.topic(), one.partition(), code, one.message());
+        return new AdminReply.Result(one.topic(), one.partition(), code, one.message());
     }
 
     /** The brokers of partitions that stand in order, without a gap. */
@@ -186,43 +186,43 @@ final class AdminCommands {
      * @param brokerId this broker
      * @return the answer
      */
-    static AdminAnswer answer(@Nullable AdminResult result, int brokerId) {
+    static AdminReply answer(@Nullable AdminResult result, int brokerId) {
         if (result == null) {
-            return AdminAnswer.of(
+            return AdminReply.of(
                     ErrorCode.NOT_CONTROLLER,
                     "the broker is not the controller: brokerId=" + brokerId + "; ask the controller");
         }
         if (result instanceof AdminResult.Done done) {
-            return new AdminAnswer(ErrorCode.NONE, done.topic().topicId(), List.of(), "");
+            return new AdminReply(ErrorCode.NONE, done.topic().topicId(), List.of(), "");
         }
         if (result instanceof AdminResult.Unanswered late) {
-            return new AdminAnswer(ErrorCode.REPLICAS_NOT_READY, late.topic().topicId(), List.of(), late.message());
+            return new AdminReply(ErrorCode.REPLICAS_NOT_READY, late.topic().topicId(), List.of(), late.message());
         }
         if (result instanceof AdminResult.Partitions partitions) {
-            return new AdminAnswer(
+            return new AdminReply(
                     ErrorCode.NONE,
-                    AdminAnswer.NO_TOPIC,
+                    AdminReply.NO_TOPIC,
                     partitions.results().stream().map(AdminCommands::result).toList(),
                     "");
         }
-        return refusal(result);
+        return rejection(result);
     }
 
-    private static AdminAnswer refusal(AdminResult result) {
-        Map.Entry<ErrorCode, String> refusal;
+    private static AdminReply rejection(AdminResult result) {
+        Map.Entry<ErrorCode, String> rejection;
         if (result instanceof AdminResult.Exists exists) {
-            refusal = Map.entry(ErrorCode.TOPIC_EXISTS, exists.message());
+            rejection = Map.entry(ErrorCode.TOPIC_EXISTS, exists.message());
         } else if (result instanceof AdminResult.NoChange none) {
-            refusal = Map.entry(ErrorCode.NO_CHANGE, none.message());
+            rejection = Map.entry(ErrorCode.NO_CHANGE, none.message());
         } else if (result instanceof AdminResult.Unknown unknown) {
-            refusal = Map.entry(ErrorCode.UNKNOWN_TOPIC, unknown.message());
+            rejection = Map.entry(ErrorCode.UNKNOWN_TOPIC, unknown.message());
         } else if (result instanceof AdminResult.Busy busy) {
-            refusal = Map.entry(ErrorCode.BACK_PRESSURE, busy.message());
-        } else if (result instanceof AdminResult.Refused refused) {
-            refusal = Map.entry(ErrorCode.INVALID_REQUEST, refused.message());
+            rejection = Map.entry(ErrorCode.BACK_PRESSURE, busy.message());
+        } else if (result instanceof AdminResult.Rejected rejected) {
+            rejection = Map.entry(ErrorCode.INVALID_REQUEST, rejected.message());
         } else {
             throw new IllegalArgumentException("not a refusal: result=" + result);
         }
-        return AdminAnswer.of(refusal.getKey(), refusal.getValue());
+        return AdminReply.of(rejection.getKey(), rejection.getValue());
     }
 }

@@ -1,18 +1,19 @@
 package io.tidemark.conductor;
 
+import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.conductor.cluster.BrokersWatch;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
-import io.tidemark.conductor.cluster.Hellos;
+import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.StateReader;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.evidence.DeathWatch;
-import io.tidemark.conductor.office.ControllerDriver;
-import io.tidemark.conductor.office.OfficeHost;
+import io.tidemark.conductor.failure.FailureDetector;
+import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.controller.ControllerContext;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
-import io.tidemark.conductor.session.Departure;
+import io.tidemark.conductor.session.ControlledShutdown;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RollbackDetector;
@@ -67,16 +68,16 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final CoordinationCalls calls;
     private final ClusterView view = new ClusterView();
     private Lanes lanes = new Lanes(List.of());
-    private LaneWatch laneWatch;
+    private LaneWatchdog laneWatch;
     private int port;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final IsrProposals proposals;
     private final ControllerDriver controller;
     private final RollbackDetector rollbacks;
-    private final Hellos hellos;
+    private final Handshakes hellos;
     private final LeaseHolder lease = new LeaseHolder();
-    private final ConductorLog log;
-    private final ConductorWatch watch;
+    private final ConductorEventLogger log;
+    private final ConductorWatchdog watch;
     private final ForwardedRequests forwarded;
     private @Nullable ConductorParts parts;
     private boolean areBrokersKnown;
@@ -95,11 +96,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.coordination = context.coordination();
         this.queue = new ConductorQueue(context.name(), ConductorQueue.CAPACITY);
         this.calls = new CoordinationCalls(queue);
-        this.hellos = new Hellos(brokerId);
-        this.log = new ConductorLog(brokerId, context.counters());
+        this.hellos = new Handshakes(brokerId);
+        this.log = new ConductorEventLogger(brokerId, context.counters());
         this.forwarded = new ForwardedRequests(queue, log);
-        this.watch = new ConductorWatch(queue::drains, context, lease, log);
-        this.laneWatch = new LaneWatch(List.of(), 0, log);
+        this.watch = new ConductorWatchdog(queue::drains, context, lease, log);
+        this.laneWatch = new LaneWatchdog(List.of(), 0, log);
         Reactions reactions = new Reactions();
         this.proposals = new IsrProposals(coordination, calls, view, context.random(), reactions);
         this.rollbacks = new RollbackDetector(brokerId, coordination, calls, context.maintenance(), reactions);
@@ -117,7 +118,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
      */
     public void attach(List<LaneAgent> running, int boundPort) {
         lanes = new Lanes(running.stream().map(LaneAgent::proxy).toList());
-        laneWatch = new LaneWatch(running, context.identity().sessionTtl().toNanos(), log);
+        laneWatch = new LaneWatchdog(running, context.identity().sessionTtl().toNanos(), log);
         port = boundPort;
     }
 
@@ -216,14 +217,14 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 new BrokerSession(coordination, calls, context.maintenance(), profile, context.random(), reactions);
         watch.guard(session);
         RoleDriver roles = new RoleDriver(brokerId, calls, context.maintenance(), lanes, log, context.observer());
-        KnownState state = new KnownState(
+        MetadataApplier state = new MetadataApplier(
                 view,
                 new StateReader(coordination, queue, reactions::brokenValue),
                 roles,
-                new Strays(brokerId, coordination, calls, context.maintenance(), roles, log),
-                new KnownState.Ends(
+                new StrayLogReconciler(brokerId, coordination, calls, context.maintenance(), roles, log),
+                new MetadataApplier.Ends(
                         new MovedReplicas(brokerId, coordination, calls, roles, log),
-                        new BrokenReplicas(view, roles, calls, coordination, context.maintenance(), session::lose)),
+                        new FailedReplicas(view, roles, calls, coordination, context.maintenance(), session::lose)),
                 log);
         roles.onNameTaken(state::readAgain);
         roles.onChange(rollbacks::changed);
@@ -233,12 +234,12 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 session,
                 roles,
                 state,
-                new DeathWatch(
-                        new DeathWatch.Parts(brokerId, transport, hellos, view, controller, coordination),
+                new FailureDetector(
+                        new FailureDetector.Parts(brokerId, transport, hellos, view, controller, coordination),
                         calls,
                         reactions),
                 new ControlRequests(brokerId, self.minIsrDefault(), requestHost()),
-                new Departure(brokerId, self.leaveTimeout().toNanos(), view, session, calls, reactions),
+                new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, reactions),
                 BrokersWatch.open(coordination, brokerId, queue, reactions));
     }
 
@@ -273,7 +274,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                 || proposals.openCount() > 0
                 || controller.isBusy()
                 || current.deaths().isBusy()
-                || current.departure().isUnderWay()
+                || current.departure().isInFlight()
                 || current.session().state() == BrokerSession.State.WAITING;
         current.transport().park(isBusy ? PARK_BUSY_NS : PARK_NS);
     }
@@ -314,7 +315,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             if (!started.completeExceptionally(new IllegalStateException(reason, cause))) {
                 log.gaveUp(reason, cause);
             }
-            endLife(reason);
+            endIncarnation(reason);
         } finally {
             // What failed may fail once more as it ends; nobody may take this broker for one that serves.
             if (parts != null) {
@@ -324,7 +325,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     }
 
     /** Ends everything that rests on the registration, in the order in which it could do harm. */
-    private void endLife(String reason) {
+    private void endIncarnation(String reason) {
         lease.end();
         controller.lost(reason);
         proposals.registration(null);
@@ -424,10 +425,10 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             implements BrokerSession.Events,
                     BrokersWatch.Events,
                     IsrProposals.Events,
-                    OfficeHost,
+                    ControllerContext,
                     ControllerDriver.Events,
-                    DeathWatch.Events,
-                    Departure.Host {
+                    FailureDetector.Events,
+                    ControlledShutdown.Host {
         @Override
         public void registered(Registration registration) {
             ConductorParts current = parts();
@@ -458,11 +459,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         public void lost(String reason) {
             log.fenced(reason);
             context.observer().fenced(lease.incarnation(), reason);
-            endLife(reason);
+            endIncarnation(reason);
         }
 
         @Override
-        public void refused(String reason) {
+        public void rejected(String reason) {
             fail(reason, null);
         }
 
@@ -477,7 +478,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         public CompletionStage<Void> end() {
             isClosing = true;
             context.observer().stopping();
-            endLife("the broker is closing");
+            endIncarnation("the broker is closing");
             // The end of the session frees the controller's office too.
             return parts().session().close().runAfterBoth(rollbacks.flush(), () -> {});
         }
@@ -533,7 +534,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         }
 
         @Override
-        public Hellos hellos() {
+        public Handshakes hellos() {
             return hellos;
         }
 
@@ -574,8 +575,8 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         }
 
         @Override
-        public void inboxRefused(Key key, String reason) {
-            log.inboxRefused(key, reason);
+        public void inboxRejected(Key key, String reason) {
+            log.inboxRejected(key, reason);
         }
 
         @Override

@@ -1,8 +1,8 @@
 package io.tidemark.conductor;
 
-import io.tidemark.conductor.evidence.DeathWatch;
+import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.conductor.session.BrokerSession;
-import io.tidemark.conductor.session.Departure;
+import io.tidemark.conductor.session.ControlledShutdown;
 import io.tidemark.coordination.Watch;
 import io.tidemark.transport.Transport;
 
@@ -11,8 +11,8 @@ record ConductorParts(
         Transport transport,
         BrokerSession session,
         RoleDriver roles,
-        KnownState state,
-        DeathWatch deaths,
+        MetadataApplier state,
+        FailureDetector deaths,
         ControlRequests requests,
-        Departure departure,
+        ControlledShutdown departure,
         Watch brokersWatch) {}

@@ -2,7 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.AdminWish;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
@@ -10,7 +10,7 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -66,7 +66,7 @@ final class ControlRequests {
          * @param result is given the result; null if the term ended before
          * @return false if this broker is not the controller; the result is not used then
          */
-        boolean admin(AdminWish wish, long waitNs, Consumer<@Nullable AdminResult> result);
+        boolean admin(ControllerRequest wish, long waitNs, Consumer<@Nullable AdminResult> result);
 
         /**
          * Returns a new producer id.
@@ -172,14 +172,14 @@ final class ControlRequests {
     private void admin(long connectionId, AdminRequestDecoder request) {
         final long correlationId = request.correlationId();
         AdminCommand command = AdminCommand.decode(request);
-        AdminWish wish;
+        ControllerRequest wish;
         try {
             wish = AdminCommands.wish(command, minIsrDefault);
-        } catch (IllegalArgumentException refused) {
+        } catch (IllegalArgumentException rejected) {
             answer(
                     connectionId,
                     correlationId,
-                    AdminAnswer.of(ErrorCode.INVALID_REQUEST, String.valueOf(refused.getMessage())));
+                    AdminReply.of(ErrorCode.INVALID_REQUEST, String.valueOf(rejected.getMessage())));
             return;
         }
         long waitNs = Math.min(Math.max(0, command.timeoutMs()), ADMIN_WAIT_MAX_MS) * MILLISECOND_NS;
@@ -190,7 +190,7 @@ final class ControlRequests {
         }
     }
 
-    private void answer(long connectionId, long correlationId, AdminAnswer answer) {
+    private void answer(long connectionId, long correlationId, AdminReply answer) {
         answer.encode(writer, correlationId);
         host.reply(connectionId, writer.copy());
     }

@@ -12,7 +12,7 @@ final class ForwardedRequests {
     static final int WAITING_MAX = 4096;
 
     private final ConductorQueue queue;
-    private final ConductorLog log;
+    private final ConductorEventLogger log;
     private final AtomicInteger waiting = new AtomicInteger();
 
     /**
@@ -21,7 +21,7 @@ final class ForwardedRequests {
      * @param queue by which they reach the conductor's thread
      * @param log that tells what was dropped
      */
-    ForwardedRequests(ConductorQueue queue, ConductorLog log) {
+    ForwardedRequests(ConductorQueue queue, ConductorEventLogger log) {
         this.queue = queue;
         this.log = log;
     }

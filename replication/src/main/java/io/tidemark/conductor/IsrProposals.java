@@ -196,7 +196,7 @@ final class IsrProposals {
         if (known == null
                 || known.registration().incarnation() != joiner.incarnation()
                 || known.registration().status() != BrokerRegistration.Status.RUNNING) {
-            refused(proposal);
+            rejected(proposal);
             return;
         }
         Key counterKey = MetadataKeys.brokerIncarnation(joiner.broker());
@@ -215,7 +215,7 @@ final class IsrProposals {
                 || MetadataJson.decodeNumber(
                                 counter.get().key().path(), counter.get().value())
                         != joiner.incarnation()) {
-            refused(proposal);
+            rejected(proposal);
             return;
         }
         write(
@@ -237,13 +237,13 @@ final class IsrProposals {
                 coordination.commit(txn.build()),
                 result -> {
                     if (isOpen(proposal)) {
-                        answered(proposal, result);
+                        replied(proposal, result);
                     }
                 },
                 failure -> failed(proposal, failure));
     }
 
-    private void answered(Proposal proposal, TxnResult result) {
+    private void replied(Proposal proposal, TxnResult result) {
         if (result instanceof TxnResult.Committed committed) {
             VersionedRecord written =
                     proposal.from.with(proposal.next, committed.versions().get(RECORD));
@@ -258,12 +258,12 @@ final class IsrProposals {
         if (op == RECORD) {
             readBack(proposal);
         } else {
-            refused(proposal);
+            rejected(proposal);
         }
     }
 
     /** The joiner is not what it was. Certain, unless an earlier attempt may still land: then the record is moved. */
-    private void refused(Proposal proposal) {
+    private void rejected(Proposal proposal) {
         if (!proposal.isInDoubt) {
             close(proposal);
             events.decided(proposal.from.id(), proposal.proposed, IsrOutcome.CONFLICT, null);

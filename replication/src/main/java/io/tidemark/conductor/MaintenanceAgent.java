@@ -1,6 +1,6 @@
 package io.tidemark.conductor;
 
-import io.tidemark.conductor.session.BrokerFolder;
+import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * ended, the one that closes the broker); the other methods any thread, they leave a command behind. The one agent
  * that may wait for a disk.
  */
-public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.Logs, Strays.Folders {
+public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDriver.Logs, StrayLogReconciler.Directories {
     /** Time between two checkpoints of the high watermarks. */
     static final long CHECKPOINT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -163,7 +163,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
         try {
             hints.run();
             isNotingFailed = false;
-        } catch (StorageException refused) {
+        } catch (StorageException rejected) {
             if (!isNotingFailed) {
                 isNotingFailed = true;
                 LOG.warn(
@@ -171,7 +171,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
                                 + " every {} s; the next start may take longer: {}",
                         brokerId,
                         TimeUnit.NANOSECONDS.toSeconds(CHECKPOINT_INTERVAL_NS),
-                        String.valueOf(refused.getMessage()));
+                        String.valueOf(rejected.getMessage()));
             }
         }
     }
@@ -259,7 +259,7 @@ public final class MaintenanceAgent implements Agent, BrokerFolder, RoleDriver.L
     }
 
     @Override
-    public CompletionStage<Map<TopicPartition, UUID>> folders() {
+    public CompletionStage<Map<TopicPartition, UUID>> directories() {
         return run(() -> {
             Map<TopicPartition, UUID> found = new HashMap<>();
             for (TopicPartition existing : store.existing()) {

@@ -33,7 +33,7 @@ final class MovedReplicas {
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final RoleDriver roles;
-    private final Strays.Events events;
+    private final StrayLogReconciler.Events events;
     private final Map<PartitionId, VersionedRecord> waiting = new LinkedHashMap<>();
     private int reading;
     private long notBeforeNs;
@@ -49,7 +49,7 @@ final class MovedReplicas {
      * @param events is told
      */
     MovedReplicas(
-            int brokerId, Coordination coordination, CoordinationCalls calls, RoleDriver roles, Strays.Events events) {
+            int brokerId, Coordination coordination, CoordinationCalls calls, RoleDriver roles, StrayLogReconciler.Events events) {
         this.brokerId = brokerId;
         this.coordination = coordination;
         this.calls = calls;

@@ -1,12 +1,12 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
-import io.tidemark.conductor.cluster.Hellos;
+import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.office.ControllerDriver;
-import io.tidemark.conductor.session.BrokerFolder;
+import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.AdminWish;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
@@ -29,7 +29,7 @@ final class RequestHost implements ControlRequests.Host {
 
     private final Desk desk;
     private final Lanes lanes;
-    private final BrokerFolder folder;
+    private final BrokerDirectory directory;
 
     /** Takes what a controller sent. */
     @FunctionalInterface
@@ -61,7 +61,7 @@ final class RequestHost implements ControlRequests.Host {
             ClusterView view,
             ControllerDriver controller,
             RandomGenerator random,
-            Hellos hellos,
+            Handshakes hellos,
             BooleanSupplier isRegistered,
             Supplier<Map<String, Long>> counters,
             BiConsumer<Replica, Consumer<Boolean>> testify,
@@ -73,12 +73,12 @@ final class RequestHost implements ControlRequests.Host {
      *
      * @param desk the parts that answer
      * @param lanes take the answers
-     * @param folder notes controller epochs
+     * @param directory notes controller epochs
      */
-    RequestHost(Desk desk, Lanes lanes, BrokerFolder folder) {
+    RequestHost(Desk desk, Lanes lanes, BrokerDirectory directory) {
         this.desk = desk;
         this.lanes = lanes;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     @Override
@@ -87,7 +87,7 @@ final class RequestHost implements ControlRequests.Host {
     }
 
     @Override
-    public boolean admin(AdminWish wish, long waitNs, Consumer<@Nullable AdminResult> result) {
+    public boolean admin(ControllerRequest wish, long waitNs, Consumer<@Nullable AdminResult> result) {
         return desk.controller().admin(wish, waitNs, result);
     }
 
@@ -106,7 +106,7 @@ final class RequestHost implements ControlRequests.Host {
     public void statesFromController(
             int broker, long epoch, List<VersionedRecord> records, List<UUID> deleted, boolean isAll) {
         if (epoch > desk.view().controllerEpoch()) {
-            folder.controllerEpochSeen(epoch);
+            directory.controllerEpochSeen(epoch);
         }
         desk.view().controller(broker, epoch);
         desk.fromController().heard(records, deleted, isAll);

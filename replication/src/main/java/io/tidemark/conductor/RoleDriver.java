@@ -275,7 +275,7 @@ final class RoleDriver {
      */
     Optional<LogEnd> logEnd(PartitionId id) {
         Slot slot = slots.get(id);
-        if (slot != null && slot.isDamaged && broken.contains(id)) {
+        if (slot != null && slot.isCorrupt && broken.contains(id)) {
             return Optional.of(LogEnd.DAMAGED);
         }
         LogHandle handle = slot == null || broken.contains(id) ? null : slot.handle;
@@ -329,12 +329,12 @@ final class RoleDriver {
         Slot slot = slots.get(id);
         if (slot != null && slot.handle != null && broken.add(id)) {
             slot.failedIn = self.incarnation();
-            slot.isDamaged = isDamage(cause);
+            slot.isCorrupt = isCorruption(cause);
             observer.notLeading(id);
         }
     }
 
-    private static boolean isDamage(@Nullable Throwable cause) {
+    private static boolean isCorruption(@Nullable Throwable cause) {
         Throwable each = cause;
         while (each != null && !(each instanceof CorruptLogException)) {
             each = each.getCause();
@@ -368,9 +368,9 @@ final class RoleDriver {
      * @param id the partition
      * @return false if it failed for another reason
      */
-    boolean isDamaged(PartitionId id) {
+    boolean isCorrupt(PartitionId id) {
         Slot slot = slots.get(id);
-        return slot != null && slot.isDamaged;
+        return slot != null && slot.isCorrupt;
     }
 
     /**
@@ -406,7 +406,7 @@ final class RoleDriver {
     /** Opens a log once its lane has let go of it, and something was done about what is there. */
     private void restart(Slot slot, @Nullable Supplier<CompletionStage<?>> before) {
         slot.failedIn = -1;
-        slot.isDamaged = false;
+        slot.isCorrupt = false;
         if (before == null) {
             open(slot);
             return;
@@ -490,7 +490,7 @@ final class RoleDriver {
                         release(slot);
                     } else {
                         broken.add(slot.record.id());
-                        slot.isDamaged = isDamage(failure);
+                        slot.isCorrupt = isCorruption(failure);
                         failures.openFailed(name, failure);
                     }
                 });
@@ -558,8 +558,8 @@ final class RoleDriver {
         private boolean isDoomed;
         /** See {@link #failedIn(PartitionId)}. */
         private long failedIn = -1;
-        /** See {@link #isDamaged(PartitionId)}. */
-        private boolean isDamaged;
+        /** See {@link #isCorrupt(PartitionId)}. */
+        private boolean isCorrupt;
 
         private Slot(VersionedRecord record) {
             this.record = record;

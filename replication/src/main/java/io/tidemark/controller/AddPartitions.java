@@ -11,7 +11,7 @@ import java.util.List;
  * @param assignment brokers of each new partition, the preferred leader first; empty if the controller is to choose
  */
 public record AddPartitions(String topic, int partitions, Placement placement, List<List<Integer>> assignment)
-        implements AdminWish {
+        implements ControllerRequest {
     /**
      * Copies the lists.
      *

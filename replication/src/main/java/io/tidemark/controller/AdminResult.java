@@ -46,7 +46,7 @@ public sealed interface AdminResult {
      *
      * @param message what, where, what to do
      */
-    record Refused(String message) implements AdminResult {}
+    record Rejected(String message) implements AdminResult {}
 
     /**
      * Another change of the same topic is under way; nothing was changed, and the request may be repeated soon.

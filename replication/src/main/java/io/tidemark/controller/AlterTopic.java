@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * @param topic the topic's name
  * @param changes texts by the names of settings; an empty text stands for the default; what is not named stays
  */
-public record AlterTopic(String topic, Map<String, String> changes) implements AdminWish {
+public record AlterTopic(String topic, Map<String, String> changes) implements ControllerRequest {
     /** Name of the wanted minimum of in-sync replicas. */
     public static final String MIN_ISR = "min.isr";
 

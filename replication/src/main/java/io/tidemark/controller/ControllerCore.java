@@ -47,10 +47,10 @@ import java.util.random.RandomGenerator;
 public final class ControllerCore {
     private final long controllerEpoch;
     private final ControllerDecisions out;
-    private final TopicDesk topics;
+    private final TopicRequestHandler topics;
     private final Map<PartitionId, Slot> partitions = new HashMap<>();
     private final DeadProcesses dead = new DeadProcesses();
-    private final PartitionDesk desk;
+    private final PartitionRequestHandler desk;
     private final PreferredLeaderBalance balance;
     private final UncleanElections unclean;
     private Map<Integer, BrokerRegistration> brokers = Map.of();
@@ -73,10 +73,10 @@ public final class ControllerCore {
             boolean isDeletionAllowed) {
         this.controllerEpoch = controllerEpoch;
         this.out = out;
-        this.desk = new PartitionDesk(out);
+        this.desk = new PartitionRequestHandler(out);
         this.balance = new PreferredLeaderBalance(settings);
         this.unclean = new UncleanElections(settings.electionWaitNs());
-        this.topics = new TopicDesk(controllerEpoch, random, out, isDeletionAllowed);
+        this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed);
     }
 
     /**
@@ -182,7 +182,7 @@ public final class ControllerCore {
      * @param requestId names the request in the answer; not used by another one that is under way
      * @param wish the change
      */
-    public void admin(long requestId, AdminWish wish) {
+    public void admin(long requestId, ControllerRequest wish) {
         if (resigned) {
             return;
         }
@@ -455,7 +455,7 @@ public final class ControllerCore {
         List<Replica> silent = all.stream()
                 .filter(replica -> !wait.ends().containsKey(replica))
                 .toList();
-        wait.answered(silent.isEmpty());
+        wait.replied(silent.isEmpty());
         silent.forEach(replica -> out.askLogEnd(id, replica));
         return wait;
     }

@@ -24,7 +24,7 @@ public record CreateTopic(
         Placement placement,
         List<List<Integer>> assignment,
         TopicConfig config)
-        implements AdminWish {
+        implements ControllerRequest {
     /** Stands for the default of a number. */
     public static final int DEFAULT = -1;
 

@@ -10,4 +10,4 @@ import java.util.UUID;
  * @param topicId the id that it must have, so that a topic of the same name that was made meanwhile is spared; empty
  *     for any
  */
-public record DeleteTopic(String topic, Optional<UUID> topicId) implements AdminWish {}
+public record DeleteTopic(String topic, Optional<UUID> topicId) implements ControllerRequest {}

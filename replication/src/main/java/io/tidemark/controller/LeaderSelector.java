@@ -139,19 +139,19 @@ public final class LeaderSelector {
      * @param living all registered brokers by id that are not proven dead
      * @return the next record, or why there is none
      */
-    static Ruling preferred(String name, PartitionState state, Map<Integer, BrokerRegistration> living) {
+    static PartitionDecision preferred(String name, PartitionState state, Map<Integer, BrokerRegistration> living) {
         int broker = state.assignment().get(0);
         if (state.leader().broker() == broker) {
-            return Ruling.noChange("the preferred leader leads already: partition=" + name + ", broker=" + broker
+            return PartitionDecision.noChange("the preferred leader leads already: partition=" + name + ", broker=" + broker
                     + "; nothing was changed");
         }
         if (state.isReassigning()) {
-            return Ruling.refused("a reassignment is under way: partition=" + name + ", target=" + state.target()
+            return PartitionDecision.rejected("a reassignment is under way: partition=" + name + ", target=" + state.target()
                     + "; wait for its end, or cancel it");
         }
         return preferred(state, living)
-                .map(Ruling::write)
-                .orElseGet(() -> Ruling.refused("the preferred leader is not fit to lead: partition=" + name
+                .map(PartitionDecision::write)
+                .orElseGet(() -> PartitionDecision.rejected("the preferred leader is not fit to lead: partition=" + name
                         + ", broker=" + broker + ", isr=" + state.isr()
                         + "; it must run and be in the ISR, start it and wait"));
     }
@@ -166,20 +166,20 @@ public final class LeaderSelector {
      * @param ends where the logs end, of those who have told
      * @return the next record, or why there is none
      */
-    static Ruling unclean(
+    static PartitionDecision unclean(
             String name, PartitionState state, Map<Integer, BrokerRegistration> living, Map<Replica, LogEnd> ends) {
         Map<Integer, BrokerRegistration> able = undamaged(living, ends);
         if (isAlive(state.leader(), able)) {
-            return Ruling.noChange("the partition has a leader: partition=" + name + ", leader=" + state.leader()
+            return PartitionDecision.noChange("the partition has a leader: partition=" + name + ", leader=" + state.leader()
                     + "; nothing was changed");
         }
         if (elect(state, able) != null) {
-            return Ruling.refused("a replica that has everything can lead: partition=" + name + ", isr=" + state.isr()
+            return PartitionDecision.rejected("a replica that has everything can lead: partition=" + name + ", isr=" + state.isr()
                     + ", elr=" + state.elr() + "; wait for its election");
         }
         return unclean(state, living, ends)
-                .map(Ruling::write)
-                .orElseGet(() -> Ruling.refused("no replica runs whose log can be used: partition=" + name
+                .map(PartitionDecision::write)
+                .orElseGet(() -> PartitionDecision.rejected("no replica runs whose log can be used: partition=" + name
                         + ", replicas=" + order(state) + "; start a broker that holds one"));
     }
 
@@ -232,11 +232,11 @@ public final class LeaderSelector {
             return life != null
                     && life.isRunning()
                     && ends.containsKey(new Replica(member.broker(), life.incarnation()))
-                    && !isDamaged(life, ends);
+                    && !isCorrupt(life, ends);
         });
     }
 
-    private static boolean isDamaged(BrokerRegistration life, Map<Replica, LogEnd> ends) {
+    private static boolean isCorrupt(BrokerRegistration life, Map<Replica, LogEnd> ends) {
         return LogEnd.DAMAGED.equals(ends.get(new Replica(life.broker(), life.incarnation())));
     }
 
@@ -244,7 +244,7 @@ public final class LeaderSelector {
     private static Map<Integer, BrokerRegistration> undamaged(
             Map<Integer, BrokerRegistration> living, Map<Replica, LogEnd> ends) {
         Map<Integer, BrokerRegistration> undamaged = new HashMap<>(living);
-        undamaged.values().removeIf(life -> isDamaged(life, ends));
+        undamaged.values().removeIf(life -> isCorrupt(life, ends));
         return undamaged;
     }
 

@@ -9,7 +9,7 @@ import java.util.List;
  * @param kind what is to be done with each
  * @param targets the partitions; empty for all of the cluster, where the kind allows that
  */
-public record PartitionChanges(Kind kind, List<Target> targets) implements AdminWish {
+public record PartitionChanges(Kind kind, List<Target> targets) implements ControllerRequest {
     /** Stands for all partitions of a topic. */
     public static final int ALL_PARTITIONS = -1;
 

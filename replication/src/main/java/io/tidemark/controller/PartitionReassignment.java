@@ -67,14 +67,14 @@ final class PartitionReassignment {
      * @param living all registered brokers by id that are not proven dead
      * @return the next record, or why there is none
      */
-    static Ruling start(
+    static PartitionDecision start(
             String name, PartitionState state, List<Integer> target, Map<Integer, BrokerRegistration> living) {
         Optional<String> problem = problem(name, state, target, living);
         if (problem.isPresent()) {
-            return Ruling.refused(problem.get());
+            return PartitionDecision.rejected(problem.get());
         }
         if (target.equals(state.isReassigning() ? state.target() : state.assignment())) {
-            return Ruling.noChange("the replicas are there or on their way already: partition=" + name + ", replicas="
+            return PartitionDecision.noChange("the replicas are there or on their way already: partition=" + name + ", replicas="
                     + target + "; nothing was changed");
         }
         if (state.isReassigning() && target.equals(state.assignment())) {
@@ -100,9 +100,9 @@ final class PartitionReassignment {
      * @param living all registered brokers by id that are not proven dead
      * @return the next record, or why there is none
      */
-    static Ruling cancel(String name, PartitionState state, Map<Integer, BrokerRegistration> living) {
+    static PartitionDecision cancel(String name, PartitionState state, Map<Integer, BrokerRegistration> living) {
         if (!state.isReassigning()) {
-            return Ruling.noChange("no reassignment is under way: partition=" + name + ", replicas="
+            return PartitionDecision.noChange("no reassignment is under way: partition=" + name + ", replicas="
                     + state.assignment() + "; nothing was changed");
         }
         return kept(
@@ -119,7 +119,7 @@ final class PartitionReassignment {
     }
 
     /** Takes others than the holders out, unless that would take the ISR below its minimum or leave nobody to lead. */
-    private static Ruling kept(
+    private static PartitionDecision kept(
             String name,
             PartitionState state,
             Set<Integer> holders,
@@ -129,19 +129,19 @@ final class PartitionReassignment {
                 .filter(member -> holders.contains(member.broker()))
                 .count();
         if (kept < Math.min(state.effectiveMinIsr(), state.isr().size())) {
-            return Ruling.refused("too few of the remaining replicas are in sync: partition=" + name + ", remaining="
+            return PartitionDecision.rejected("too few of the remaining replicas are in sync: partition=" + name + ", remaining="
                     + holders + ", isr=" + state.isr() + ", effectiveMinIsr=" + state.effectiveMinIsr()
                     + "; bring them back first, or choose other brokers");
         }
         if (state.leader().isNone() || holders.contains(state.leader().broker())) {
-            return Ruling.write(next.with(state.leader()));
+            return PartitionDecision.write(next.with(state.leader()));
         }
         for (int broker : holders) {
             if (isReady(state, broker, living)) {
-                return Ruling.write(next.with(new Replica(broker, state.isrIncarnation(broker))));
+                return PartitionDecision.write(next.with(new Replica(broker, state.isrIncarnation(broker))));
             }
         }
-        return Ruling.refused("none of the remaining replicas can lead: partition=" + name + ", remaining=" + holders
+        return PartitionDecision.rejected("none of the remaining replicas can lead: partition=" + name + ", remaining=" + holders
                 + ", isr=" + state.isr() + "; bring one of them back first, or choose other brokers");
     }
 

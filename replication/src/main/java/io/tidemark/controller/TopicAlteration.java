@@ -35,8 +35,8 @@ final class TopicAlteration {
         TopicConfig config;
         try {
             config = before.config().with(changes);
-        } catch (IllegalArgumentException refused) {
-            throw new IllegalArgumentException(refused.getMessage() + ", topic=" + before.name(), refused);
+        } catch (IllegalArgumentException rejected) {
+            throw new IllegalArgumentException(rejected.getMessage() + ", topic=" + before.name(), rejected);
         }
         TopicState next = before.with(minIsr, durability, config);
         boolean isSame =

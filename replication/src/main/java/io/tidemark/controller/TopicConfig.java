@@ -61,10 +61,10 @@ public record TopicConfig(OptionalLong retentionMs, OptionalLong retentionBytes,
         return new TopicConfig(
                 value(changes, RETENTION_MS, retentionMs),
                 value(changes, RETENTION_BYTES, retentionBytes),
-                truth(changes, UNCLEAN_ELECTION, isUncleanElectionAllowed));
+                model(changes, UNCLEAN_ELECTION, isUncleanElectionAllowed));
     }
 
-    private static boolean truth(Map<String, String> changes, String name, boolean before) {
+    private static boolean model(Map<String, String> changes, String name, boolean before) {
         String text = changes.get(name);
         if (text == null) {
             return before;

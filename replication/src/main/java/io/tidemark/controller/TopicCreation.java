@@ -37,9 +37,9 @@ public final class TopicCreation {
      * @param running the brokers that are registered and running
      * @return what is wrong and what to do; empty if nothing is
      */
-    public static Optional<String> refusal(CreateTopic request, List<BrokerRegistration> running) {
+    public static Optional<String> rejection(CreateTopic request, List<BrokerRegistration> running) {
         String topic = request.name();
-        Optional<String> name = nameRefusal(topic);
+        Optional<String> name = nameRejection(topic);
         if (name.isPresent()) {
             return name;
         }
@@ -58,7 +58,7 @@ public final class TopicCreation {
                     + "; choose 1 or more");
         }
         if (!request.assignment().isEmpty()) {
-            return assignmentRefusal(topic, request.assignment(), 0, partitions, replicationFactor, running);
+            return assignmentRejection(topic, request.assignment(), 0, partitions, replicationFactor, running);
         }
         return replicationFactor > running.size()
                 ? Optional.of(tooFewBrokers(topic, replicationFactor, running))
@@ -73,7 +73,7 @@ public final class TopicCreation {
      * @param running the brokers that are registered and running
      * @return what is wrong and what to do; empty if nothing is
      */
-    public static Optional<String> refusal(AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
+    public static Optional<String> rejection(AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
         int present = topic.partitions();
         if (request.partitions() < present) {
             return Optional.of("partitions cannot be removed: topic=" + topic.name() + ", partitions=" + present
@@ -85,7 +85,7 @@ public final class TopicCreation {
                     + request.partitions() + "; choose at most " + PARTITIONS_MAX);
         }
         if (!request.assignment().isEmpty()) {
-            return assignmentRefusal(
+            return assignmentRejection(
                     topic.name(),
                     request.assignment(),
                     present,
@@ -101,7 +101,7 @@ public final class TopicCreation {
     /**
      * The topic that a checked request asks for.
      *
-     * @param request the wish, for which {@link #refusal} had nothing to say
+     * @param request the wish, for which {@link #rejection} had nothing to say
      * @param topicId the new topic's id
      * @param running number of brokers that are running
      * @return the topic with defaults filled in
@@ -158,7 +158,7 @@ public final class TopicCreation {
         return "another change of the topic is under way: topic=" + name + "; try again when it is done";
     }
 
-    private static Optional<String> assignmentRefusal(
+    private static Optional<String> assignmentRejection(
             String topic,
             List<List<Integer>> assignment,
             int firstPartition,
@@ -201,7 +201,7 @@ public final class TopicCreation {
                 + ", runningBrokers=" + ids + "; " + advice;
     }
 
-    private static Optional<String> nameRefusal(String name) {
+    private static Optional<String> nameRejection(String name) {
         if (name.isEmpty()) {
             return Optional.of("invalid topic name: topic='' is empty; choose 1 to " + NAME_LENGTH_MAX
                     + " letters, digits, '.', '_' or '-'");

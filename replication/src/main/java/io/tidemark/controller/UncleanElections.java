@@ -28,7 +28,7 @@ final class UncleanElections {
         private boolean isTimed;
         private long sinceNs;
         private boolean isOver;
-        private boolean isAnswered;
+        private boolean isReplied;
 
         /**
          * Where the logs of its replicas end.
@@ -51,10 +51,10 @@ final class UncleanElections {
         /**
          * Whether everybody who runs has told where the log ends.
          *
-         * @return as {@link #answered} was told
+         * @return as {@link #replied} was told
          */
-        boolean isAnswered() {
-            return isAnswered;
+        boolean isReplied() {
+            return isReplied;
         }
 
         /**
@@ -62,8 +62,8 @@ final class UncleanElections {
          *
          * @param byAll true if nobody has to be asked again
          */
-        void answered(boolean byAll) {
-            isAnswered = byAll;
+        void replied(boolean byAll) {
+            isReplied = byAll;
         }
     }
 
@@ -126,7 +126,7 @@ final class UncleanElections {
             }
             boolean ends = !wait.isOver && nowNs - wait.sinceNs >= waitNs;
             wait.isOver |= ends;
-            if (ends || (isAskDue && !wait.isAnswered)) {
+            if (ends || (isAskDue && !wait.isReplied)) {
                 due.add(id);
             }
         });

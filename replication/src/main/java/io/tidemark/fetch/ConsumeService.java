@@ -33,7 +33,7 @@ public final class ConsumeService {
 
     private final PartitionMap<ServedPartition> partitions;
     private final PartitionFaults faults;
-    private final DamageCheck damage;
+    private final CorruptionCheck corruption;
     private final int parkedMax;
     private final MessageWriter writer = new MessageWriter();
     private final LogSlice[] slices = {new LogSlice()};
@@ -53,7 +53,7 @@ public final class ConsumeService {
     public ConsumeService(PartitionMap<ServedPartition> partitions, PartitionFaults faults, int parkedMax) {
         this.partitions = partitions;
         this.faults = faults;
-        this.damage = new DamageCheck(faults);
+        this.corruption = new CorruptionCheck(faults);
         this.parkedMax = parkedMax;
     }
 
@@ -362,7 +362,7 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (damage.isGivenUp(partition, slice)) {
+        if (corruption.isGivenUp(partition, slice)) {
             slice.close();
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;

@@ -46,7 +46,7 @@ public final class FetchService {
 
     private final PartitionMap<ServedPartition> partitions;
     private final PartitionFaults faults;
-    private final DamageCheck damage;
+    private final CorruptionCheck corruption;
     private final AtomicLong replyCounter;
     private final MessageWriter writer = new MessageWriter();
     private final ArrayList<FetchSession> sessions = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class FetchService {
     public FetchService(PartitionMap<ServedPartition> partitions, PartitionFaults faults, AtomicLong replyCounter) {
         this.partitions = partitions;
         this.faults = faults;
-        this.damage = new DamageCheck(faults);
+        this.corruption = new CorruptionCheck(faults);
         this.replyCounter = replyCounter;
         for (int i = 0; i < slices.length; i++) {
             slices[i] = new LogSlice();
@@ -416,7 +416,7 @@ public final class FetchService {
             entry.answer(ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (entry.fetchOffset == entry.sentDataAt && damage.isGivenUp(partition, slice)) {
+        if (entry.fetchOffset == entry.sentDataAt && corruption.isGivenUp(partition, slice)) {
             slice.close();
             entry.answer(ErrorCode.STORAGE_ERROR);
             return true;

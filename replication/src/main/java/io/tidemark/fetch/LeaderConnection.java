@@ -78,7 +78,7 @@ final class LeaderConnection implements ConnectionHandler {
     private long dueNs;
     private int nextSequence;
     private long correlationId;
-    private boolean answered;
+    private boolean replied;
     private boolean inRead;
 
     /**
@@ -349,7 +349,7 @@ final class LeaderConnection implements ConnectionHandler {
             if (!code.retriable()) {
                 reply.skipClusterId();
                 fetcher.sink()
-                        .onRefused(
+                        .onRejected(
                                 broker,
                                 "address=" + from.remoteAddress() + ", code=" + code + ", brokerId=" + reply.brokerId()
                                         + ", message=" + reply.message());
@@ -364,7 +364,7 @@ final class LeaderConnection implements ConnectionHandler {
 
     private void startSession() {
         nextSequence = 0;
-        answered = true;
+        replied = true;
         forgotten.clear();
         partitions.forEach(this::mention);
     }
@@ -372,7 +372,7 @@ final class LeaderConnection implements ConnectionHandler {
     private void onFetchReply(Frame frame) {
         FetchReplyDecoder reply = reader.fetchReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         boolean newest = reply.correlationId() == correlationId;
-        answered |= newest;
+        replied |= newest;
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.INVALID_FETCH_SESSION) {
             if (newest) {
@@ -381,7 +381,7 @@ final class LeaderConnection implements ConnectionHandler {
             return;
         }
         if (code != ErrorCode.NONE) {
-            fetcher.sink().onRefused(broker, "request=fetch, code=" + code);
+            fetcher.sink().onRejected(broker, "request=fetch, code=" + code);
             close();
             return;
         }
@@ -447,11 +447,11 @@ final class LeaderConnection implements ConnectionHandler {
         if (phase != Phase.FETCHING
                 || current == null
                 || self == null
-                || (!answered && mentions.isEmpty() && forgotten.isEmpty())) {
+                || (!replied && mentions.isEmpty() && forgotten.isEmpty())) {
             return false;
         }
         takeMentions();
-        if (!answered && asking.isEmpty() && forgotten.isEmpty()) {
+        if (!replied && asking.isEmpty() && forgotten.isEmpty()) {
             return false;
         }
         int count = asking.size();
@@ -478,7 +478,7 @@ final class LeaderConnection implements ConnectionHandler {
                     .topicIdLow(id.topicId().getLeastSignificantBits())
                     .partition(id.partition());
         }
-        answered = false;
+        replied = false;
         dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
         current.send(writer.buffer(), 0, writer.length());
         current.flush();

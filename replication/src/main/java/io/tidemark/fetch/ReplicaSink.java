@@ -71,7 +71,7 @@ public interface ReplicaSink {
      * @param broker id of the leader
      * @param text what was refused, and why
      */
-    void onRefused(int broker, String text);
+    void onRejected(int broker, String text);
 
     /**
      * Something went wrong that nobody expects.

@@ -189,7 +189,7 @@ final class JsonFields {
      * @param name the field
      * @return its value
      */
-    boolean truth(String name) {
+    boolean model(String name) {
         Object value = required(name);
         if (value == JsonToken.VALUE_TRUE || value == JsonToken.VALUE_FALSE) {
             return value == JsonToken.VALUE_TRUE;

@@ -123,7 +123,7 @@ public final class MetadataJson {
                 new TopicConfig(
                         fields.optionalLong(TopicConfig.RETENTION_MS),
                         fields.optionalLong(TopicConfig.RETENTION_BYTES),
-                        fields.has(TopicConfig.UNCLEAN_ELECTION) && fields.truth(TopicConfig.UNCLEAN_ELECTION))));
+                        fields.has(TopicConfig.UNCLEAN_ELECTION) && fields.model(TopicConfig.UNCLEAN_ELECTION))));
     }
 
     /**

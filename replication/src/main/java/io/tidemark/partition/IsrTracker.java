@@ -136,15 +136,15 @@ final class IsrTracker {
     /**
      * Takes the definite answer that a proposal was not applied.
      *
-     * @param refused what was proposed
+     * @param rejected what was proposed
      * @param nowNs the time
      * @return false if it is not the one in doubt
      */
-    boolean onRefused(PartitionState refused, long nowNs) {
+    boolean onRejected(PartitionState rejected, long nowNs) {
         PartitionState inDoubt = proposed;
         if (inDoubt == null
-                || inDoubt.leaderEpoch() != refused.leaderEpoch()
-                || inDoubt.partitionEpoch() != refused.partitionEpoch()) {
+                || inDoubt.leaderEpoch() != rejected.leaderEpoch()
+                || inDoubt.partitionEpoch() != rejected.partitionEpoch()) {
             return false;
         }
         endProposal();

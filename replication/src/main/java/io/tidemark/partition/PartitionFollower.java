@@ -64,11 +64,11 @@ public final class PartitionFollower {
     /**
      * Tells whether an answer belongs to the current epoch. Answers to questions of another epoch are dropped.
      *
-     * @param answeredEpoch the leader epoch in the answer
+     * @param repliedEpoch the leader epoch in the answer
      * @return true if it may be used
      */
-    public boolean accepts(int answeredEpoch) {
-        return answeredEpoch == leaderEpoch;
+    public boolean accepts(int repliedEpoch) {
+        return repliedEpoch == leaderEpoch;
     }
 
     /**

@@ -123,7 +123,7 @@ public final class PartitionLeader {
      */
     public void onIsrProposalFailed(PartitionState proposed, long nowNs) {
         IsrTracker tracker = tracker();
-        if (tracker.onRefused(proposed, nowNs)) {
+        if (tracker.onRejected(proposed, nowNs)) {
             decide(tracker, nowNs);
         }
     }

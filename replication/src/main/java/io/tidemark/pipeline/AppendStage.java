@@ -89,7 +89,7 @@ final class AppendStage {
             case PARTITION_FAILED -> onPartitionFailed(event);
             case FLUSHED -> onFlushed(event);
             case LOG_WORK -> onLogWork(event);
-            case LOG_DAMAGED -> onLogDamaged(event);
+            case LOG_DAMAGED -> onLogCorrupt(event);
             case RELEASE -> onRelease(event);
             case FENCE -> partitions.forEach(forget);
             default -> {
@@ -114,12 +114,12 @@ final class AppendStage {
         }
     }
 
-    private void onLogDamaged(ReplicationEvent event) {
-        if (event.cause instanceof CorruptLogException damage) {
+    private void onLogCorrupt(ReplicationEvent event) {
+        if (event.cause instanceof CorruptLogException corruption) {
             // Only one lane has it; none if it was released meanwhile.
             partitions.forEach(partition -> {
                 if (partition.log.equals(event.log)) {
-                    faults.onDamage(partition.served, damage);
+                    faults.onDamage(partition.served, corruption);
                 }
             });
         }

@@ -110,7 +110,7 @@ final class Lane implements ReplicaSink {
      */
     InetSocketAddress listen() {
         LaneConfig config = context.config();
-        context.doors().open(config.lane(), new LaneDoors.Door(transport, this::accept));
+        context.doors().open(config.lane(), new ConnectionHandoff.Door(transport, this::accept));
         return config.lane() == 0
                 ? transport.listen(config.host(), config.port(), this::accept)
                 : InetSocketAddress.createUnresolved(config.host(), 0);
@@ -565,7 +565,7 @@ final class Lane implements ReplicaSink {
     }
 
     @Override
-    public void onRefused(int broker, String text) {
+    public void onRejected(int broker, String text) {
         LOG.warn("a leader refuses this broker's connection: leader={}, {}", broker, text);
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.conductor.ConductorProxy;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.transport.TransportFactory;
 import java.util.function.Supplier;
@@ -27,4 +26,4 @@ public record LaneContext(
         Supplier<ClusterImage> image,
         LeaseRule lease,
         LaneCounters counters,
-        LaneDoors doors) {}
+        ConnectionHandoff doors) {}

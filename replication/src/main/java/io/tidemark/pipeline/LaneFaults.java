@@ -39,12 +39,12 @@ final class LaneFaults implements PartitionFaults {
             return true;
         }
         // Whoever reads it may ask again often, which must not fill the host's disk: each doubling is told.
-        if (Integer.bitCount(++partition.damagedReads) == 1) {
+        if (Integer.bitCount(++partition.corruptReads) == 1) {
             LOG.error(
                     "the only replica in sync of partition {} has damaged bytes, and goes on, since nobody can take"
                             + " over: times={}; bring another replica back, or restore the log",
                     partition.id,
-                    partition.damagedReads,
+                    partition.corruptReads,
                     cause);
         }
         return false;

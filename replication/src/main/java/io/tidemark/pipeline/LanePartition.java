@@ -74,7 +74,7 @@ final class LanePartition {
     int corruptReplies;
 
     /** How often damaged bytes were found that no other replica has. */
-    int damagedReads;
+    int corruptReads;
 
     /** The last leader epoch for which a rejected truncation was logged. */
     int truncationRejectedIn = -1;

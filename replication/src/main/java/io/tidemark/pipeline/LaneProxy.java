@@ -72,7 +72,7 @@ public final class LaneProxy implements LocalLane {
     }
 
     /**
-     * Answers {@link io.tidemark.conductor.ConductorProxy#proposeIsr}. Only for outcomes that are certain.
+     * Answers {@link io.tidemark.pipeline.ConductorProxy#proposeIsr}. Only for outcomes that are certain.
      *
      * @param id of the partition
      * @param proposed state that was asked for
@@ -158,10 +158,10 @@ public final class LaneProxy implements LocalLane {
      * Tells that stored bytes of a log are damaged.
      *
      * @param log with the damage
-     * @param damage what is damaged
+     * @param corruption what is damaged
      * @return false if the ring is full or the lane is closed; it will be found again
      */
-    public boolean logDamaged(Log log, CorruptLogException damage) {
+    public boolean logCorrupt(Log log, CorruptLogException corruption) {
         long sequence = claim();
         if (sequence < 0) {
             return false;
@@ -169,7 +169,7 @@ public final class LaneProxy implements LocalLane {
         ReplicationEvent event = ring.get(sequence);
         event.type = EventType.LOG_DAMAGED;
         event.log = log;
-        event.cause = damage;
+        event.cause = corruption;
         ring.publish(sequence);
         return true;
     }

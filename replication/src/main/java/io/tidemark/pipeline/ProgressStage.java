@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.conductor.ConductorProxy;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;

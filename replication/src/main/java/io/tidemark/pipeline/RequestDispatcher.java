@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.conductor.ConductorProxy;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
@@ -122,7 +121,7 @@ final class RequestDispatcher {
         int broker = hello.brokerId();
         long incarnation = hello.incarnation();
         String cluster = hello.clusterId();
-        LaneDoors.Door door = context.doors().door(laneIndex);
+        ConnectionHandoff.Door door = context.doors().door(laneIndex);
         if (door != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
             source.connection().handOver(frame, door.transport(), door.acceptor());
             return;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * full nothing more is forced.
  *
  * <p><b>Threading:</b> {@link #doWork} a thread of its own, which waits for the disk; {@link #offer} and {@link #wake}
- * the lane's thread; {@link #answers} and {@link #isAwaited} any thread.
+ * the lane's thread; {@link #replies} and {@link #isAwaited} any thread.
  */
 public final class SyncAgent implements Agent {
     /** Most logs that wait for their force here; more wait in the lane. */
@@ -26,7 +26,7 @@ public final class SyncAgent implements Agent {
     private final LaneProxy lane;
     private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
     private final AtomicLong questions = new AtomicLong();
-    private final AtomicLong answers = new AtomicLong();
+    private final AtomicLong replies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
     private @Nullable LanePartition forced;
     private @Nullable Throwable failure;
@@ -76,8 +76,8 @@ public final class SyncAgent implements Agent {
      *
      * @return a number that stands still while the disk does
      */
-    public long answers() {
-        return answers.get();
+    public long replies() {
+        return replies.get();
     }
 
     /**
@@ -86,7 +86,7 @@ public final class SyncAgent implements Agent {
      * @return false if there is nothing to force
      */
     public boolean isAwaited() {
-        return questions.get() != answers.get();
+        return questions.get() != replies.get();
     }
 
     /** Wakes the agent after {@link #offer}. Lane's thread. */
@@ -121,17 +121,17 @@ public final class SyncAgent implements Agent {
 
     /** Answers the lane; false if it has no room. */
     private boolean tell() {
-        LanePartition answered = forced;
-        if (answered == null) {
+        LanePartition replied = forced;
+        if (replied == null) {
             return true;
         }
-        if (!lane.flushed(answered, failure)) {
+        if (!lane.flushed(replied, failure)) {
             return false;
         }
         forced = null;
         failure = null;
         // One writer.
-        answers.lazySet(answers.getPlain() + 1);
+        replies.lazySet(replies.getPlain() + 1);
         return true;
     }
 }

@@ -166,8 +166,8 @@ class BrokerConfigTest {
 
     // The password is in a file, and neither it nor a user in the URI is ever shown.
     @Test
-    void shouldReadCredentialsFromAFile(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("credentials"), "user=alice\npassword=hush-31\n");
+    void shouldReadCredentialsFromAFile(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("credentials"), "user=alice\npassword=hush-31\n");
         Properties properties = new Properties();
         properties.setProperty("broker.id", "7");
         properties.setProperty("data.directory", "/tmp/x");
@@ -182,13 +182,13 @@ class BrokerConfigTest {
         assertFalse(config.toString().contains("hush-31"), config.toString());
         properties.setProperty("coordination", "zk://alice:hush-31@127.0.0.1/test");
         properties.setProperty(
-                "coordination.credentials.file", folder.resolve("none").toString());
-        assertRefusedWithout("hush-31", "credentials cannot be read: file=" + folder.resolve("none"), properties);
+                "coordination.credentials.file", directory.resolve("none").toString());
+        assertRejectedWithout("hush-31", "credentials cannot be read: file=" + directory.resolve("none"), properties);
         properties.remove("coordination.credentials.file");
-        assertRefusedWithout("hush-31", "coordination must not hold a user", properties);
+        assertRejectedWithout("hush-31", "coordination must not hold a user", properties);
     }
 
-    private static void assertRefusedWithout(String secret, String expected, Properties properties) {
+    private static void assertRejectedWithout(String secret, String expected, Properties properties) {
         String message =
                 String.valueOf(assertThrows(IllegalArgumentException.class, () -> BrokerConfig.from(properties))
                         .getMessage());

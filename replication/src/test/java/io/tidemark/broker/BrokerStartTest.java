@@ -41,7 +41,7 @@ class BrokerStartTest {
     @Test
     void shouldSayThatThePortIsInUse() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String text = refusal(config(1).port(taken.getLocalPort()));
+            String text = rejection(config(1).port(taken.getLocalPort()));
 
             assertTrue(text.contains("127.0.0.1:" + taken.getLocalPort()), text);
             assertTrue(text.contains("in use"), text);
@@ -49,10 +49,10 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheFolderBelongsToAnotherBroker() {
+    void shouldSayThatTheDirectoryBelongsToAnotherBroker() {
         Broker.start(config(1).build(), client).close();
 
-        String text = refusal(config(2).dataDirectory(root.resolve("broker-1")));
+        String text = rejection(config(2).dataDirectory(root.resolve("broker-1")));
 
         assertEquals(
                 "data folder belongs to another broker: dataDirectory=" + root.resolve("broker-1")
@@ -62,7 +62,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheFolderBelongsToAnotherCluster() {
+    void shouldSayThatTheDirectoryBelongsToAnotherCluster() {
         Broker.start(config(1).build(), client).close();
         try (LocalStore otherStore = LocalStore.create();
                 Coordination other = otherStore.connect(CoordinationConfig.defaults())) {
@@ -84,9 +84,9 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheFolderIsInUse() {
+    void shouldSayThatTheDirectoryIsInUse() {
         try (Broker running = Broker.start(config(1).build(), client)) {
-            String text = refusal(config(1));
+            String text = rejection(config(1));
 
             assertTrue(text.contains("data folder is in use: folder=" + root.resolve("broker-1")), text);
             assertEquals(1, running.brokerId());
@@ -94,10 +94,10 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheFolderCannotBeWritten() throws IOException {
+    void shouldSayThatTheDirectoryCannotBeWritten() throws IOException {
         Path file = Files.writeString(root.resolve("a-file"), "not a folder");
 
-        String text = refusal(config(1).dataDirectory(file));
+        String text = rejection(config(1).dataDirectory(file));
 
         assertTrue(text.contains("data folder cannot be opened"), text);
         assertTrue(text.contains(file.toString()), text);
@@ -118,7 +118,7 @@ class BrokerStartTest {
     void shouldSayThatCoordinationCannotBeReached() {
         store.faults().disconnect(client);
 
-        String text = refusal(config(1).coordination("zk://h1:2181/x").startTimeout(Duration.ofSeconds(1)));
+        String text = rejection(config(1).coordination("zk://h1:2181/x").startTimeout(Duration.ofSeconds(1)));
 
         assertTrue(
                 text.startsWith("broker could not register in time: brokerId=1, coordination=zk://h1:2181/x,"
@@ -130,7 +130,7 @@ class BrokerStartTest {
     @Test
     void shouldSayThatTheIdIsInUse() {
         try (Broker running = Broker.start(config(1).build(), client)) {
-            String text = refusal(config(1).dataDirectory(root.resolve("other-folder")));
+            String text = rejection(config(1).dataDirectory(root.resolve("other-folder")));
 
             assertTrue(text.startsWith("broker id is in use by another data folder: brokerId=1, host=127.0.0.1"), text);
             assertTrue(text.contains("give each broker its own id"), text);
@@ -142,7 +142,7 @@ class BrokerStartTest {
     @Test
     void shouldStartWhenTheReasonIsGone() {
         store.faults().disconnect(client);
-        refusal(config(1).startTimeout(Duration.ofSeconds(1)));
+        rejection(config(1).startTimeout(Duration.ofSeconds(1)));
         store.faults().heal(client);
 
         try (Broker broker = Broker.start(config(1).build(), client)) {
@@ -150,7 +150,7 @@ class BrokerStartTest {
         }
     }
 
-    private String refusal(BrokerConfig.Builder config) {
+    private String rejection(BrokerConfig.Builder config) {
         String text =
                 String.valueOf(assertThrows(BrokerStartException.class, () -> Broker.start(config.build(), client))
                         .getMessage());

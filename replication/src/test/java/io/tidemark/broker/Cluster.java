@@ -106,7 +106,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** The data folder of a broker. */
-    Path folder(int id) {
+    Path directory(int id) {
         return root.resolve("broker-" + id);
     }
 

@@ -181,7 +181,7 @@ class ClusterTest {
 
     // I-16: a controller that was deposed long ago has a message on the way; it changes nothing.
     @Test
-    void shouldRefuseRecordsWhenTheyComeFromAnOlderController() {
+    void shouldRejectRecordsWhenTheyComeFromAnOlderController() {
         cluster.startAll(3);
         RawClient.Created created = create("orders", 1);
         produce(created, 0, "a");

@@ -49,8 +49,8 @@ class CompressedRecordsTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static RecordBatch firstBatch(Path folder) throws IOException {
-        byte[] stored = Files.readAllBytes(folder.resolve("orders-0").resolve("00000000000000000000.log"));
+    private static RecordBatch firstBatch(Path directory) throws IOException {
+        byte[] stored = Files.readAllBytes(directory.resolve("orders-0").resolve("00000000000000000000.log"));
         return new RecordBatch().wrap(new UnsafeBuffer(stored), 0, stored.length);
     }
 
@@ -102,8 +102,8 @@ class CompressedRecordsTest {
             }
             cluster.close(1);
             cluster.close(2);
-            assertEquals(compression, firstBatch(cluster.folder(1)).compression());
-            assertEquals(compression, firstBatch(cluster.folder(2)).compression());
+            assertEquals(compression, firstBatch(cluster.directory(1)).compression());
+            assertEquals(compression, firstBatch(cluster.directory(2)).compression());
         }
     }
 
@@ -125,7 +125,7 @@ class CompressedRecordsTest {
                     assertTrue(read(client, 1).get(0).timestamp() >= beganMs);
                 }
                 cluster.close(1);
-                assertEquals(type, firstBatch(cluster.folder(1)).timestampType());
+                assertEquals(type, firstBatch(cluster.directory(1)).timestampType());
             }
         }
     }
@@ -149,7 +149,7 @@ class CompressedRecordsTest {
     // A batch whose records are no compressed bytes, and one that would become larger than is allowed, are refused with
     // a text that says so; nothing is stored, and the broker goes on.
     @Test
-    void shouldRefuseHostileCompressedBatches() {
+    void shouldRejectHostileCompressedBatches() {
         try (Cluster cluster = new Cluster(root)) {
             Broker broker = cluster.start(1);
             try (Client client = Client.connect(cluster.addresses())) {
@@ -161,15 +161,15 @@ class CompressedRecordsTest {
                         List.of(Compression.GZIP, Compression.SNAPPY, Compression.LZ4, Compression.ZSTD)) {
                     UnsafeBuffer garbage = built(codec, new byte[1000]);
                     garbage.setMemory(61, garbage.capacity() - 61, (byte) 0x7f);
-                    RawClient.Produced refused = raw.produce(topicId, 0, 1, summed(garbage));
-                    assertEquals(ErrorCode.INVALID_REQUEST, refused.code(), codec + ": " + refused.message());
-                    assertTrue(refused.message().contains("decompress"), codec + ": " + refused.message());
+                    RawClient.Produced rejected = raw.produce(topicId, 0, 1, summed(garbage));
+                    assertEquals(ErrorCode.INVALID_REQUEST, rejected.code(), codec + ": " + rejected.message());
+                    assertTrue(rejected.message().contains("decompress"), codec + ": " + rejected.message());
                 }
                 UnsafeBuffer bomb = built(Compression.ZSTD, new byte[Compression.DECOMPRESSED_BYTES_MAX + 1]);
                 assertTrue(bomb.capacity() < 1 << 20, "bytes=" + bomb.capacity());
-                RawClient.Produced refused = raw.produce(topicId, 0, 1, bomb);
-                assertEquals(ErrorCode.INVALID_REQUEST, refused.code(), refused.message());
-                assertTrue(refused.message().contains("67108864"), refused.message());
+                RawClient.Produced rejected = raw.produce(topicId, 0, 1, bomb);
+                assertEquals(ErrorCode.INVALID_REQUEST, rejected.code(), rejected.message());
+                assertTrue(rejected.message().contains("67108864"), rejected.message());
             }
             try (Client client = Client.connect(cluster.addresses())) {
                 try (Producer producer = client.producer()) {
@@ -220,11 +220,11 @@ class CompressedRecordsTest {
             try (Client client = Client.connect(address)) {
                 client.admin().createTopic("orders", 1, 1);
                 try (Producer producer = client.producer(zstd)) {
-                    CompletionException refused = assertThrows(
+                    CompletionException rejected = assertThrows(
                             CompletionException.class,
                             () -> producer.send("orders", 0, null, bytes("z".repeat(1000)))
                                     .join());
-                    String text = String.valueOf(refused.getMessage());
+                    String text = String.valueOf(rejected.getMessage());
                     assertTrue(text.contains("artifact=com.github.luben:zstd-jni"), text);
                 }
                 try (Producer producer = client.producer()) {

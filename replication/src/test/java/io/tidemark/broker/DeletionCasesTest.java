@@ -54,8 +54,8 @@ class DeletionCasesTest {
         }
     }
 
-    private List<String> folders(int id) {
-        try (Stream<Path> paths = Files.list(cluster.folder(id))) {
+    private List<String> directories(int id) {
+        try (Stream<Path> paths = Files.list(cluster.directory(id))) {
             return paths.map(path -> path.getFileName().toString())
                     .filter(name -> name.startsWith("orders"))
                     .sorted()
@@ -83,11 +83,11 @@ class DeletionCasesTest {
             deletion.join();
             assertTrue(isGone(client));
             Cluster.await(
-                    "space freed", () -> folders(1).isEmpty() && folders(2).isEmpty());
+                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
 
             cluster.start(3);
 
-            Cluster.await("space freed on the third", () -> folders(3).isEmpty());
+            Cluster.await("space freed on the third", () -> directories(3).isEmpty());
         }
     }
 
@@ -111,7 +111,7 @@ class DeletionCasesTest {
 
             assertEquals(List.of("others"), client.admin().listTopics());
             Cluster.await(
-                    "space freed", () -> folders(1).isEmpty() && folders(2).isEmpty());
+                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
         }
     }
 
@@ -146,9 +146,9 @@ class DeletionCasesTest {
             cluster.start(controller);
             Cluster.await(
                     "space freed on all",
-                    () -> folders(1).isEmpty()
-                            && folders(2).isEmpty()
-                            && folders(3).isEmpty());
+                    () -> directories(1).isEmpty()
+                            && directories(2).isEmpty()
+                            && directories(3).isEmpty());
         }
     }
 
@@ -171,14 +171,14 @@ class DeletionCasesTest {
             }
             List<String> kept =
                     List.of("orders-0-0", "orders-0-1", "orders-10-0", "orders-10-1", "orders-20-0", "orders-20-1");
-            Cluster.await("space freed", () -> folders(1).equals(kept));
+            Cluster.await("space freed", () -> directories(1).equals(kept));
             cluster.close(1);
             cluster.start(1);
             assertEquals(
                     List.of("orders-0", "orders-10", "orders-20"),
                     client.admin().listTopics());
             send(client, "orders-10");
-            assertEquals(kept, folders(1));
+            assertEquals(kept, directories(1));
         }
     }
 }

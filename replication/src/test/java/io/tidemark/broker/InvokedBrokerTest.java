@@ -109,10 +109,10 @@ class InvokedBrokerTest {
     @Test
     void shouldCloseInGoodOrderByTheThreadThatStartedIt() {
         Broker broker = Broker.start(config(1));
-        IllegalStateException refused = CompletableFuture.supplyAsync(
+        IllegalStateException rejected = CompletableFuture.supplyAsync(
                         () -> assertThrows(IllegalStateException.class, broker::close))
                 .join();
-        assertTrue(String.valueOf(refused.getMessage()).contains("started, invoked and closed by one thread"));
+        assertTrue(String.valueOf(rejected.getMessage()).contains("started, invoked and closed by one thread"));
         broker.close();
         assertEquals(0, broker.invoke());
         try (Broker again = Broker.start(config(1))) {
@@ -122,15 +122,15 @@ class InvokedBrokerTest {
 
     // Who has a broker with threads of its own and invokes it is told what to set.
     @Test
-    void shouldRefuseToInvokeABrokerWithThreads() {
+    void shouldRejectToInvokeABrokerWithThreads() {
         BrokerConfig dedicated = BrokerConfig.builder()
                 .brokerId(42)
                 .dataDirectory(root.resolve("data"))
                 .coordination("local:")
                 .build();
         try (Broker broker = Broker.start(dedicated)) {
-            IllegalStateException refused = assertThrows(IllegalStateException.class, broker::invoke);
-            assertTrue(String.valueOf(refused.getMessage()).contains("set threading to INVOKER"));
+            IllegalStateException rejected = assertThrows(IllegalStateException.class, broker::invoke);
+            assertTrue(String.valueOf(rejected.getMessage()).contains("set threading to INVOKER"));
         }
     }
 }

@@ -23,17 +23,17 @@ final class Leftovers {
     }
 
     /** Open files and mappings below a folder. */
-    static Set<String> files(Path folder) {
+    static Set<String> files(Path directory) {
         Set<String> found = new TreeSet<>();
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
             for (Path descriptor : descriptors.toList()) {
                 String target = target(descriptor);
-                if (target.startsWith(folder.toString())) {
+                if (target.startsWith(directory.toString())) {
                     found.add("descriptor of " + target);
                 }
             }
             for (String line : Files.readAllLines(Path.of("/proc/self/maps"))) {
-                if (line.contains(folder.toString())) {
+                if (line.contains(directory.toString())) {
                     found.add("mapping of " + line.substring(line.indexOf('/')));
                 }
             }

@@ -98,8 +98,8 @@ class MovedReplicaTest {
     }
 
     /** The folders of a broker whose names begin with the topic's, whatever they end with. */
-    private List<String> folders(int id) {
-        try (Stream<Path> paths = Files.list(cluster.folder(id))) {
+    private List<String> directories(int id) {
+        try (Stream<Path> paths = Files.list(cluster.directory(id))) {
             return paths.map(path -> path.getFileName().toString())
                     .filter(name -> name.startsWith(TOPIC))
                     .sorted()
@@ -118,15 +118,15 @@ class MovedReplicaTest {
             move(client, 3, 4);
             awaitOn(3, 4);
             Cluster.await(
-                    "space freed", () -> folders(1).isEmpty() && folders(2).isEmpty());
-            assertEquals(List.of("orders-0"), folders(3));
-            assertEquals(List.of("orders-0"), folders(4));
+                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+            assertEquals(List.of("orders-0"), directories(3));
+            assertEquals(List.of("orders-0"), directories(4));
 
             send(client, 5);
             move(client, 1, 2);
             awaitOn(1, 2);
             Cluster.await(
-                    "space freed", () -> folders(3).isEmpty() && folders(4).isEmpty());
+                    "space freed", () -> directories(3).isEmpty() && directories(4).isEmpty());
             assertEquals(15, read(client, 15));
 
             client.admin().deleteTopic(TOPIC);
@@ -141,23 +141,23 @@ class MovedReplicaTest {
     void shouldDeleteOnlyTheNewReplicasWhenCancelled() throws IOException {
         cluster.startAll(4);
         // It keeps the move from ending: broker 4 cannot make its folder.
-        Files.writeString(cluster.folder(4).resolve("orders-0"), "in the way");
+        Files.writeString(cluster.directory(4).resolve("orders-0"), "in the way");
         try (Client client = create(1, 2)) {
             move(client, 3, 4);
             Cluster.await("half", () -> cluster.state(TOPIC, 0).isr().size() == 3);
             int epoch = cluster.state(TOPIC, 0).leaderEpoch();
-            assertEquals(List.of("orders-0"), folders(3));
+            assertEquals(List.of("orders-0"), directories(3));
 
             List<PartitionOutcome> cancelled = client.admin().cancelReassignments(List.of(TOPIC));
 
             assertTrue(cancelled.get(0).isMet(), cancelled.toString());
-            Cluster.await("space freed", () -> folders(3).isEmpty());
+            Cluster.await("space freed", () -> directories(3).isEmpty());
             assertEquals(epoch + 1, cluster.state(TOPIC, 0).leaderEpoch());
-            assertEquals(List.of("orders-0"), folders(1));
-            assertEquals(List.of("orders-0"), folders(2));
+            assertEquals(List.of("orders-0"), directories(1));
+            assertEquals(List.of("orders-0"), directories(2));
             send(client, 5);
             assertEquals(15, read(client, 15));
-            assertEquals("in the way", Files.readString(cluster.folder(4).resolve("orders-0")));
+            assertEquals("in the way", Files.readString(cluster.directory(4).resolve("orders-0")));
         }
     }
 
@@ -170,11 +170,11 @@ class MovedReplicaTest {
             Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
             move(client, 1, 3);
             awaitOn(1, 3);
-            assertEquals(List.of("orders-0"), folders(2));
+            assertEquals(List.of("orders-0"), directories(2));
 
             cluster.start(2);
 
-            Cluster.await("space freed", () -> folders(2).isEmpty());
+            Cluster.await("space freed", () -> directories(2).isEmpty());
             assertEquals(10, read(client, 10));
         }
     }
@@ -193,7 +193,7 @@ class MovedReplicaTest {
 
             Cluster.await(
                     "set aside",
-                    () -> folders(2).size() == 1 && folders(2).get(0).endsWith("-stray"));
+                    () -> directories(2).size() == 1 && directories(2).get(0).endsWith("-stray"));
             assertEquals(10, read(client, 10));
         }
     }

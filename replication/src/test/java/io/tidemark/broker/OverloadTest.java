@@ -37,10 +37,10 @@ class OverloadTest {
     Path root;
 
     private final AtomicLong stored = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
     private final Set<String> other = ConcurrentHashMap.newKeySet();
 
-    private static Process start(Path folder) throws IOException {
+    private static Process start(Path directory) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--add-exports",
@@ -52,7 +52,7 @@ class OverloadTest {
                         "-cp",
                         System.getProperty("java.class.path"),
                         SmallBrokerMain.class.getName(),
-                        folder.toString())
+                        directory.toString())
                 .redirectErrorStream(true)
                 .start();
     }
@@ -72,7 +72,7 @@ class OverloadTest {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (RETRIABLE.contains(cause.getClass())) {
-            refused.incrementAndGet();
+            rejected.incrementAndGet();
         } else {
             other.add(cause.toString());
         }
@@ -101,7 +101,7 @@ class OverloadTest {
                                 return position;
                             }));
                 } catch (BackPressureException e) {
-                    refused.incrementAndGet();
+                    rejected.incrementAndGet();
                 }
             }
             sent.forEach(CompletableFuture::join);
@@ -124,7 +124,7 @@ class OverloadTest {
                 pushing.add(CompletableFuture.runAsync(() -> push(address), task -> new Thread(task).start()));
             }
             pushing.forEach(CompletableFuture::join);
-            System.out.println("OverloadTest: stored=" + stored + ", refused=" + refused);
+            System.out.println("OverloadTest: stored=" + stored + ", refused=" + rejected);
             assertEquals(Set.of(), other);
             assertTrue(stored.get() > 0);
             assertTrue(process.isAlive());

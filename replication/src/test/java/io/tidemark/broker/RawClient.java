@@ -10,7 +10,7 @@ import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -88,7 +88,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                         List.of())
                 .encode(writer, ++correlationId);
         UnsafeBuffer reply = call();
-        AdminAnswer answer = AdminAnswer.decode(reader.adminReply(reply, 0, reply.capacity()));
+        AdminReply answer = AdminReply.decode(reader.adminReply(reply, 0, reply.capacity()));
         return new Created(answer.code(), answer.topicId(), answer.message());
     }
 

@@ -71,7 +71,7 @@ class RenewedWatchesTest {
     }
 
     @Test
-    void shouldBeginNoWatchAnewThatWasClosed() {
+    void shouldBeginNoWatchAgainThatWasClosed() {
         Watch watch = watches.open(DIR, listener);
         watches.tick(0);
         watch.close();

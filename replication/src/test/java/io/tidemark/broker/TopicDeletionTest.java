@@ -87,8 +87,8 @@ class TopicDeletionTest {
     }
 
     /** The folders of a broker whose names begin with the topic's, whatever they end with. */
-    private List<String> folders(int id) {
-        try (Stream<Path> paths = Files.list(cluster.folder(id))) {
+    private List<String> directories(int id) {
+        try (Stream<Path> paths = Files.list(cluster.directory(id))) {
             return paths.map(path -> path.getFileName().toString())
                     .filter(name -> name.startsWith("orders"))
                     .sorted()
@@ -115,10 +115,10 @@ class TopicDeletionTest {
 
             assertTrue(cluster.read(MetadataKeys.tombstone(old)).isPresent());
             Cluster.await(
-                    "space freed", () -> folders(1).isEmpty() && folders(2).isEmpty());
-            assertEquals(List.of("orders-0", "orders-1"), folders(3));
+                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+            assertEquals(List.of("orders-0", "orders-1"), directories(3));
             cluster.start(3);
-            Cluster.await("space freed on the third", () -> folders(3).isEmpty());
+            Cluster.await("space freed on the third", () -> directories(3).isEmpty());
             assertNotEquals(old, create(client.admin(), 2));
             send(client, "new-1");
             assertEquals(List.of("new-1"), read(client, 1));
@@ -161,16 +161,16 @@ class TopicDeletionTest {
                 assertEquals(List.of(0L), offsets);
             }
             assertEquals(List.of("new-1"), read(client, 1));
-            Cluster.await("old space freed", () -> folders(3).equals(List.of("orders-1")));
-            String id = Files.readString(cluster.folder(3).resolve("orders-1").resolve("partition.metadata"));
-            assertEquals(Files.readString(cluster.folder(1).resolve("orders-1").resolve("partition.metadata")), id);
+            Cluster.await("old space freed", () -> directories(3).equals(List.of("orders-1")));
+            String id = Files.readString(cluster.directory(3).resolve("orders-1").resolve("partition.metadata"));
+            assertEquals(Files.readString(cluster.directory(1).resolve("orders-1").resolve("partition.metadata")), id);
             assertNotEquals(old, client.admin().describeTopic("orders").topicId());
         }
     }
 
     // C-03: deleted and created again and again, without a pause between.
     @Test
-    void shouldCreateATopicAnewAtOnceAgainAndAgain() throws Exception {
+    void shouldCreateATopicAgainAtOnceAgainAndAgain() throws Exception {
         cluster.startAll(3);
         try (Client client = client()) {
             for (int round = 0; round < 5; round++) {
@@ -181,7 +181,7 @@ class TopicDeletionTest {
             }
             for (int id = 1; id <= 3; id++) {
                 int broker = id;
-                Cluster.await("space freed on " + id, () -> folders(broker).isEmpty());
+                Cluster.await("space freed on " + id, () -> directories(broker).isEmpty());
             }
             assertEquals(List.of(), client.admin().listTopics());
         }
@@ -206,7 +206,7 @@ class TopicDeletionTest {
                 assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
 
                 cluster.store().faults().heal(cluster.clientOf(leader));
-                Cluster.await("space freed", () -> folders(leader).isEmpty());
+                Cluster.await("space freed", () -> directories(leader).isEmpty());
 
                 UUID anew = create(client.admin(), 1);
                 assertNotEquals(old, anew);
@@ -258,16 +258,16 @@ class TopicDeletionTest {
     void shouldSetAsideWhatNobodyAccountsFor() throws Exception {
         cluster.start(1);
         cluster.close(1);
-        Path stray = Files.createDirectories(cluster.folder(1).resolve("orders-0"));
+        Path stray = Files.createDirectories(cluster.directory(1).resolve("orders-0"));
         Files.writeString(stray.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAEAAAAAAAAAAg\n");
         Files.writeString(stray.resolve("witness"), "kept");
 
         cluster.start(1);
 
         Cluster.await(
-                "set aside", () -> folders(1).size() == 1 && folders(1).get(0).endsWith("-stray"));
+                "set aside", () -> directories(1).size() == 1 && directories(1).get(0).endsWith("-stray"));
         assertEquals(
                 "kept",
-                Files.readString(cluster.folder(1).resolve(folders(1).get(0)).resolve("witness")));
+                Files.readString(cluster.directory(1).resolve(directories(1).get(0)).resolve("witness")));
     }
 }

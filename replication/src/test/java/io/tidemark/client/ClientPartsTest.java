@@ -82,7 +82,7 @@ class ClientPartsTest {
     void shouldNeverGoBackInEpochsOfOneTopicId() {
         final UUID first = new UUID(1, 1);
         final UUID second = new UUID(2, 2);
-        ClusterView view = ClusterView.EMPTY.with(cluster(1), List.of(topic(first, partition(0, 1, 5, 9))));
+        MetadataSnapshot view = MetadataSnapshot.EMPTY.with(cluster(1), List.of(topic(first, partition(0, 1, 5, 9))));
         view = view.with(cluster(1), List.of(topic(first, partition(0, 2, 4, 99))));
         assertEquals(5, leaderEpoch(view));
         view = view.with(cluster(1), List.of(topic(first, partition(0, 2, 5, 8))));
@@ -99,17 +99,17 @@ class ClientPartsTest {
         assertEquals(1, view.with(older, List.of()).cluster().controller());
     }
 
-    private static TopicDescription known(ClusterView view) {
+    private static TopicDescription known(MetadataSnapshot view) {
         final TopicDescription topic = view.topic("t");
         assertNotNull(topic);
         return topic;
     }
 
-    private static int leaderEpoch(ClusterView view) {
+    private static int leaderEpoch(MetadataSnapshot view) {
         return known(view).partitions().get(0).leaderEpoch();
     }
 
-    private static int leader(ClusterView view) {
+    private static int leader(MetadataSnapshot view) {
         return known(view).partitions().get(0).leader();
     }
 
@@ -118,13 +118,13 @@ class ClientPartsTest {
     void shouldSpreadRecordsEvenly() {
         final UUID id = new UUID(1, 1);
         final TopicQueues queues = new TopicQueues("t", new BatchPool(1024, 10_240, new BatchBuilder(61)), 1);
-        final ClusterView all = ClusterView.EMPTY.with(
+        final MetadataSnapshot all = MetadataSnapshot.EMPTY.with(
                 cluster(1), List.of(topic(id, partition(0, 1, 1, 1), partition(1, 1, 1, 1), partition(2, 1, 1, 1))));
         assertEquals(List.of(100, 100, 100), count(queues, all, 300, 3));
-        final ClusterView without =
+        final MetadataSnapshot without =
                 all.with(cluster(1), List.of(topic(id, partition(0, 1, 1, 1), partition(1, -1, 2, 2))));
         assertEquals(List.of(150, 0, 150), count(queues, without, 300, 3));
-        final ClusterView grown = all.with(
+        final MetadataSnapshot grown = all.with(
                 cluster(1),
                 List.of(topic(
                         id,
@@ -135,29 +135,29 @@ class ClientPartsTest {
         assertEquals(List.of(75, 75, 75, 75), count(queues, grown, 300, 4));
     }
 
-    private static void assertRefused(String text, Executable send) {
+    private static void assertRejected(String text, Executable send) {
         assertEquals(text, assertThrows(IllegalArgumentException.class, send).getMessage());
     }
 
     // CL-01: a topic of which no partition is known takes no record, with a key or without, and says so at once. It
     // does as soon as there is one.
     @Test
-    void shouldRefuseRecordsForATopicWithoutPartitions() {
+    void shouldRejectRecordsForATopicWithoutPartitions() {
         final UUID id = new UUID(1, 1);
         final TopicQueues queues = new TopicQueues("t", new BatchPool(1024, 10_240, new BatchBuilder(61)), 1);
-        final ClusterView without = ClusterView.EMPTY.with(cluster(1), List.of(topic(id)));
+        final MetadataSnapshot without = MetadataSnapshot.EMPTY.with(cluster(1), List.of(topic(id)));
         final String none = "topic without partitions: topic=t, partitionCount=0; the record was not sent";
-        assertRefused(none, () -> queues.next(without));
-        assertRefused(none, () -> queues.byKeyHash(without, 1));
-        assertRefused(
+        assertRejected(none, () -> queues.next(without));
+        assertRejected(none, () -> queues.byKeyHash(without, 1));
+        assertRejected(
                 "no such partition: topic=t, partition=0, partitionCount=0; the record was not sent",
                 () -> queues.explicit(without, 0));
-        final ClusterView with = without.with(cluster(1), List.of(topic(id, partition(0, 1, 1, 1))));
+        final MetadataSnapshot with = without.with(cluster(1), List.of(topic(id, partition(0, 1, 1, 1))));
         assertEquals(0, queues.next(with).partition());
         assertEquals(0, queues.explicit(with, 0).partition());
     }
 
-    private static List<Integer> count(TopicQueues queues, ClusterView view, int records, int partitions) {
+    private static List<Integer> count(TopicQueues queues, MetadataSnapshot view, int records, int partitions) {
         final int[] counts = new int[partitions];
         for (int i = 0; i < records; i++) {
             counts[queues.next(view).partition()]++;
@@ -182,7 +182,7 @@ class ClientPartsTest {
     // All problems of a configuration are named at once.
     @Test
     void shouldNameAllProblemsOfAConfiguration() {
-        final IllegalArgumentException refused = assertThrows(
+        final IllegalArgumentException rejected = assertThrows(
                 IllegalArgumentException.class,
                 () -> ProducerConfig.builder()
                         .batchBytes(1023)
@@ -190,7 +190,7 @@ class ClientPartsTest {
                         .build());
         assertEquals(
                 "ProducerConfig: linger=PT-0.001S, allowed: zero or more; batchBytes=1023, allowed: 1 KiB to 8 MiB",
-                refused.getMessage());
+                rejected.getMessage());
         assertEquals(1024, ProducerConfig.builder().batchBytes(1024).build().batchBytes());
     }
 

@@ -85,7 +85,7 @@ class ClientThreadTest {
     }
 
     @Test
-    void shouldFailWhatIsUnderWayAfterAnError() {
+    void shouldFailWhatIsInFlightAfterAnError() {
         assertEndsWith("OutOfMemoryError: injected", () -> isBroken.set(true));
     }
 

@@ -195,7 +195,7 @@ class ConsumerAndAdminTest {
 
     // CL-04: deleted and created anew: an explicit signal, neither silence nor old data.
     @Test
-    void shouldSayWhenTheTopicWasCreatedAnew() {
+    void shouldSayWhenTheTopicWasCreatedAgain() {
         produce(0, 0, 10);
         final Consumer consumer = client.consumer();
         consumer.assign("t", 0);

@@ -7,7 +7,7 @@ import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
@@ -62,7 +62,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     /** A late answer, and when it is given. */
-    private record LateAnswer(long atNs, Runnable answer) {}
+    private record LateReply(long atNs, Runnable answer) {}
 
     private static final long LATE_NS = 30_000_000L;
 
@@ -79,14 +79,14 @@ final class FakeCluster implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "fake-cluster");
     private final List<Throwable> failures = new ArrayList<>();
     private final List<Runnable> late = new ArrayList<>();
-    private final ArrayDeque<LateAnswer> lateAnswers = new ArrayDeque<>();
+    private final ArrayDeque<LateReply> lateReplies = new ArrayDeque<>();
     private volatile boolean stopped;
     Script script = (broker, partition, bytes) -> Act.SERVE;
-    ErrorCode refusal = ErrorCode.NOT_LEADER;
+    ErrorCode rejection = ErrorCode.NOT_LEADER;
     String clusterId = "fake";
     int controller = 1;
     int leaving = 2;
-    ErrorCode adminAnswer = ErrorCode.NONE;
+    ErrorCode adminReply = ErrorCode.NONE;
     final List<AdminCommand> adminCommands = new ArrayList<>();
     long nextProducerId = 1000;
     int produceRequests;
@@ -118,11 +118,11 @@ final class FakeCluster implements AutoCloseable {
         final Transport network = NettyTransport.factory().open("fake-cluster");
         transport.complete(network);
         while (!stopped) {
-            network.park(lateAnswers.isEmpty() ? 50_000_000L : 1_000_000L);
-            LateAnswer next = lateAnswers.peekFirst();
+            network.park(lateReplies.isEmpty() ? 50_000_000L : 1_000_000L);
+            LateReply next = lateReplies.peekFirst();
             while (next != null && System.nanoTime() - next.atNs() >= 0) {
-                lateAnswers.removeFirst().answer().run();
-                next = lateAnswers.peekFirst();
+                lateReplies.removeFirst().answer().run();
+                next = lateReplies.peekFirst();
             }
             Runnable command = commands.poll();
             while (command != null) {
@@ -361,7 +361,7 @@ final class FakeCluster implements AutoCloseable {
             }
             final Act act = script.decide(broker, partition, batch);
             switch (act) {
-                case REFUSE -> answer(connection, request, refusal, -1, -1);
+                case REFUSE -> answer(connection, request, rejection, -1, -1);
                 case CLOSE -> connection.close();
                 case IGNORE -> {}
                 case ARRIVE_LATE -> {
@@ -401,14 +401,14 @@ final class FakeCluster implements AutoCloseable {
             if (act == Act.APPEND_AND_CLOSE) {
                 connection.close();
             } else if (act == Act.APPEND_AND_FAIL) {
-                answer(connection, request, refusal, -1, -1);
+                answer(connection, request, rejection, -1, -1);
             } else if (act == Act.SERVE && request.acks() != 0) {
                 answer(connection, request, code, base, base + batch.recordCount());
             } else if (act == Act.SERVE_LATE) {
                 final long correlationId = request.correlationId();
                 final long first = base;
                 final long next = base + batch.recordCount();
-                lateAnswers.addLast(new LateAnswer(System.nanoTime() + LATE_NS, () -> {
+                lateReplies.addLast(new LateReply(System.nanoTime() + LATE_NS, () -> {
                     answer(connection, correlationId, code, first, next);
                     connection.flush();
                 }));
@@ -504,10 +504,10 @@ final class FakeCluster implements AutoCloseable {
             } else if (isCreation) {
                 createTopicHere(name, Integer.parseInt(command.settings().getOrDefault("partitions", "3")));
             } else {
-                code = adminAnswer;
+                code = adminReply;
             }
             adminCommands.add(command);
-            AdminAnswer.of(code, code == ErrorCode.TOPIC_EXISTS ? "topic exists: topic=" + name : "")
+            AdminReply.of(code, code == ErrorCode.TOPIC_EXISTS ? "topic exists: topic=" + name : "")
                     .encode(writer, correlationId);
             connection.send(writer.buffer(), 0, writer.length());
         }

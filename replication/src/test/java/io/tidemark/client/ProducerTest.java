@@ -160,7 +160,7 @@ class ProducerTest {
         }
         final int[] attempts = new int[3];
         cluster.on(() -> {
-            cluster.refusal = ErrorCode.OUT_OF_ORDER_SEQUENCE;
+            cluster.rejection = ErrorCode.OUT_OF_ORDER_SEQUENCE;
             cluster.script = (broker, partition, batch) -> {
                 if (batch.producerEpoch() > 0) {
                     return Act.SERVE;
@@ -173,9 +173,9 @@ class ProducerTest {
         final CompletableFuture<RecordPosition> expires = producer.send("t", 2, null, bytes(1));
         // By then it has so little time left that the other one outlives it by far.
         Await.until(() -> "a second attempt", () -> cluster.on(() -> attempts[2]) == 2);
-        final CompletableFuture<RecordPosition> refused = producer.send("t", 0, null, bytes(1));
+        final CompletableFuture<RecordPosition> rejected = producer.send("t", 0, null, bytes(1));
         assertInstanceOf(DeliveryTimeoutException.class, failure(expires));
-        assertEquals(1, refused.join().offset());
+        assertEquals(1, rejected.join().offset());
         for (int partition = 0; partition < 3; partition++) {
             producer.send("t", partition, null, bytes(2)).join();
         }
@@ -196,7 +196,7 @@ class ProducerTest {
         cluster.on(() -> {
             final int[] attempts = {0};
             cluster.script = (broker, partition, batch) -> {
-                cluster.refusal = attempts[0]++ == 0 ? ErrorCode.NOT_LEADER : ErrorCode.OUT_OF_ORDER_SEQUENCE;
+                cluster.rejection = attempts[0]++ == 0 ? ErrorCode.NOT_LEADER : ErrorCode.OUT_OF_ORDER_SEQUENCE;
                 return Act.REFUSE;
             };
             return true;
@@ -214,7 +214,7 @@ class ProducerTest {
         producer.send("t", 0, null, bytes(0)).join();
         final Set<Integer> seen = new HashSet<>();
         cluster.on(() -> {
-            cluster.refusal = ErrorCode.BATCH_TOO_LARGE;
+            cluster.rejection = ErrorCode.BATCH_TOO_LARGE;
             cluster.script = (broker, partition, batch) -> {
                 if (batch.producerEpoch() > 0) {
                     return Act.SERVE;
@@ -251,7 +251,7 @@ class ProducerTest {
 
     // CL-04: the topic is deleted and created anew: the producer goes on within a refresh.
     @Test
-    void shouldGoOnWithATopicCreatedAnew() {
+    void shouldGoOnWithATopicCreatedAgain() {
         final Producer producer = client.producer(small().build());
         producer.send("t", 0, null, bytes(0)).join();
         final List<FakePartition> anew = cluster.createTopic("t", 3);
@@ -261,15 +261,15 @@ class ProducerTest {
 
     // CL-01: partitions that do not exist are refused at once and disturb nobody.
     @Test
-    void shouldRefusePartitionsOutOfRange() {
+    void shouldRejectPartitionsOutOfRange() {
         final Producer producer = client.producer();
         for (int partition : new int[] {-1, 3, Integer.MIN_VALUE, Integer.MAX_VALUE}) {
-            final IllegalArgumentException refused =
+            final IllegalArgumentException rejected =
                     assertThrows(IllegalArgumentException.class, () -> producer.send("t", partition, null, bytes(1)));
             assertEquals(
                     "no such partition: topic=t, partition=" + partition
                             + ", partitionCount=3; the record was not sent",
-                    refused.getMessage());
+                    rejected.getMessage());
         }
         assertEquals(0, producer.send("t", 2, null, bytes(1)).join().offset());
     }
@@ -329,7 +329,7 @@ class ProducerTest {
     @Test
     void shouldSayWhenTooFewReplicasWereInSync() {
         cluster.on(() -> {
-            cluster.refusal = ErrorCode.NOT_ENOUGH_REPLICAS;
+            cluster.rejection = ErrorCode.NOT_ENOUGH_REPLICAS;
             cluster.script = (broker, partition, batch) -> Act.REFUSE;
             return true;
         });
@@ -341,9 +341,9 @@ class ProducerTest {
 
     // A refusal that stays fails the record, and the producer goes on.
     @Test
-    void shouldFailWhatTheBrokerRefuses() {
+    void shouldFailWhatTheBrokerRejects() {
         cluster.on(() -> {
-            cluster.refusal = ErrorCode.BATCH_TOO_LARGE;
+            cluster.rejection = ErrorCode.BATCH_TOO_LARGE;
             cluster.script = (broker, partition, batch) -> Act.REFUSE;
             return true;
         });
@@ -365,13 +365,13 @@ class ProducerTest {
                 .deliveryTimeout(Duration.ofSeconds(5))
                 .build());
         final List<CompletableFuture<RecordPosition>> futures = new ArrayList<>();
-        final BackPressureException refused = assertThrows(BackPressureException.class, () -> {
+        final BackPressureException rejected = assertThrows(BackPressureException.class, () -> {
             while (true) {
                 futures.add(producer.send("t", 0, null, new byte[600]));
             }
         });
         assertEquals(2, futures.size());
-        assertTrue(String.valueOf(refused.getMessage()).startsWith("no memory for a record in time: topic=t"));
+        assertTrue(String.valueOf(rejected.getMessage()).startsWith("no memory for a record in time: topic=t"));
         futures.forEach(future -> assertInstanceOf(DeliveryTimeoutException.class, failure(future)));
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.SERVE);
         producer.send("t", 0, null, bytes(1)).join();
@@ -379,7 +379,7 @@ class ProducerTest {
 
     // The largest record fits, one byte more is refused at once.
     @Test
-    void shouldRefuseRecordsLargerThanABatch() {
+    void shouldRejectRecordsLargerThanABatch() {
         final Producer producer = client.producer(small().build());
         int largest = 1024;
         while (true) {
@@ -417,16 +417,16 @@ class ProducerTest {
         final CompletableFuture<RecordPosition> second =
                 producer.send("t", 0, null, bytes(0)).thenCompose(position -> producer.send("t", 0, null, bytes(1)));
         assertEquals(1, second.join().offset());
-        final CompletableFuture<Boolean> refused = new CompletableFuture<>();
+        final CompletableFuture<Boolean> rejected = new CompletableFuture<>();
         producer.send("t", 0, null, bytes(2), (position, failure) -> {
             try {
                 producer.flush();
-                refused.complete(false);
+                rejected.complete(false);
             } catch (IllegalStateException e) {
-                refused.complete(true);
+                rejected.complete(true);
             }
         });
-        assertTrue(refused.join());
+        assertTrue(rejected.join());
     }
 
     // PL-03, disruptor #182: eight threads wait for memory within send when the client closes: none stays there.
@@ -460,23 +460,23 @@ class ProducerTest {
                 ClientClosedException.class, end.orTimeout(2, TimeUnit.SECONDS).join()));
     }
 
-    private static IllegalStateException refusal(Runnable close) {
+    private static IllegalStateException rejection(Runnable close) {
         return assertThrows(IllegalStateException.class, close::run);
     }
 
     // PL-03: a close from inside a callback would wait for itself. It is refused at once, and nothing is closed by it.
     @Test
-    void shouldRefuseToCloseFromACallback() {
+    void shouldRejectToCloseFromACallback() {
         final Producer producer = client.producer(small().build());
-        final CompletableFuture<List<IllegalStateException>> refusals = new CompletableFuture<>();
+        final CompletableFuture<List<IllegalStateException>> rejections = new CompletableFuture<>();
         producer.send(
                 "t",
                 0,
                 null,
                 bytes(0),
-                (position, failure) -> refusals.complete(List.of(refusal(producer::close), refusal(client::close))));
-        refusals.orTimeout(2, TimeUnit.SECONDS).join().forEach(refused -> {
-            final String text = String.valueOf(refused.getMessage());
+                (position, failure) -> rejections.complete(List.of(rejection(producer::close), rejection(client::close))));
+        rejections.orTimeout(2, TimeUnit.SECONDS).join().forEach(rejected -> {
+            final String text = String.valueOf(rejected.getMessage());
             assertTrue(text.endsWith("was closed from a callback: it would wait for itself"), text);
         });
         assertEquals(1, producer.send("t", 0, null, bytes(1)).join().offset());
@@ -525,7 +525,7 @@ class ProducerTest {
 
     // closing the client completes everything; later sends are refused.
     @Test
-    void shouldFailWhatIsUnderWayWhenTheClientCloses() {
+    void shouldFailWhatIsInFlightWhenTheClientCloses() {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         final Producer producer = client.producer(small().build());
         final CompletableFuture<RecordPosition> future = producer.send("t", 0, null, bytes(1));

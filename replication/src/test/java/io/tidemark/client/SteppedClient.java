@@ -1,7 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.transport.TransportFactory;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
@@ -53,42 +53,42 @@ public final class SteppedClient {
     }
 
     /** Asks for a topic to be deleted. */
-    public CompletableFuture<AdminAnswer> deleteTopic(String name) {
+    public CompletableFuture<AdminReply> deleteTopic(String name) {
         return ask(AdminRequests.deleteTopic(name, Optional.empty(), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
     }
 
     /** Asks for a topic to be deleted, if it has this id. */
-    public CompletableFuture<AdminAnswer> deleteTopic(String name, UUID topicId) {
+    public CompletableFuture<AdminReply> deleteTopic(String name, UUID topicId) {
         return ask(AdminRequests.deleteTopic(name, Optional.of(topicId), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
     }
 
     /** Asks for more partitions. */
-    public CompletableFuture<AdminAnswer> addPartitions(String name, int total) {
+    public CompletableFuture<AdminReply> addPartitions(String name, int total) {
         return ask(AdminRequests.addPartitions(name, total, List.of(), timeoutMs()), ErrorCode.NO_CHANGE);
     }
 
     /** Asks for another configuration. */
-    public CompletableFuture<AdminAnswer> alterTopic(String name, Map<String, String> changes) {
+    public CompletableFuture<AdminReply> alterTopic(String name, Map<String, String> changes) {
         return ask(AdminRequests.alterTopic(name, changes, timeoutMs()), ErrorCode.NO_CHANGE);
     }
 
     /** Asks for other replicas of a partition. */
-    public CompletableFuture<AdminAnswer> reassign(String name, int partition, List<Integer> brokers) {
+    public CompletableFuture<AdminReply> reassign(String name, int partition, List<Integer> brokers) {
         return partitions(AdminOperation.REASSIGN, new AdminCommand.Target(name, partition, brokers));
     }
 
     /** Asks for all moves of a topic to be undone. */
-    public CompletableFuture<AdminAnswer> cancelReassignments(String name) {
+    public CompletableFuture<AdminReply> cancelReassignments(String name) {
         return partitions(AdminOperation.CANCEL_REASSIGNMENT, whole(name));
     }
 
     /** Asks for the preferred leaders of a topic. */
-    public CompletableFuture<AdminAnswer> electPreferred(String name) {
+    public CompletableFuture<AdminReply> electPreferred(String name) {
         return partitions(AdminOperation.ELECT_PREFERRED, whole(name));
     }
 
     /** Asks for leaders that may lack committed records, where nobody else can lead. */
-    public CompletableFuture<AdminAnswer> electUnclean(String name) {
+    public CompletableFuture<AdminReply> electUnclean(String name) {
         return partitions(AdminOperation.ELECT_UNCLEAN, whole(name));
     }
 
@@ -96,7 +96,7 @@ public final class SteppedClient {
         return new AdminCommand.Target(name, AdminRequests.ALL_PARTITIONS, List.of());
     }
 
-    private CompletableFuture<AdminAnswer> partitions(AdminOperation operation, AdminCommand.Target target) {
+    private CompletableFuture<AdminReply> partitions(AdminOperation operation, AdminCommand.Target target) {
         return ask(AdminRequests.partitions(operation, List.of(target), timeoutMs()), ErrorCode.NONE);
     }
 
@@ -104,7 +104,7 @@ public final class SteppedClient {
         return (int) config.requestTimeout().toMillis() / 4 * 3;
     }
 
-    private CompletableFuture<AdminAnswer> ask(AdminCommand command, ErrorCode doneBefore) {
+    private CompletableFuture<AdminReply> ask(AdminCommand command, ErrorCode doneBefore) {
         ClientAgent.Context context = agent.started().join();
         AdminCall call = new AdminCall(
                 "operation " + command.operation(),

@@ -35,7 +35,7 @@ class UnknownOutcomeTest {
 
     private void script(ErrorCode code, FakeCluster.Script script) {
         cluster.on(() -> {
-            cluster.refusal = code;
+            cluster.rejection = code;
             cluster.script = script;
             return true;
         });
@@ -87,7 +87,7 @@ class UnknownOutcomeTest {
     @Test
     void shouldTellRejectedFromInconclusiveAdminCalls() {
         for (ErrorCode code : List.of(ErrorCode.INTERNAL, ErrorCode.REPLICAS_NOT_READY, ErrorCode.INVALID_REQUEST)) {
-            cluster.on(() -> cluster.adminAnswer = code);
+            cluster.on(() -> cluster.adminReply = code);
             final TidemarkException failure =
                     assertThrows(TidemarkException.class, () -> client.admin().addPartitions("t", 3));
             assertEquals(code, failure.reason());

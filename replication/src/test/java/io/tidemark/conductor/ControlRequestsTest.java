@@ -8,7 +8,7 @@ import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.AddPartitions;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.AdminWish;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.Placement;
@@ -18,7 +18,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
@@ -58,7 +58,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     private final MessageReader reader = new MessageReader();
     private final ControlRequests requests = new ControlRequests(1, MIN_ISR_DEFAULT, this);
     private final List<byte[]> replies = new ArrayList<>();
-    private final List<AdminWish> wishes = new ArrayList<>();
+    private final List<ControllerRequest> wishes = new ArrayList<>();
     private final List<VersionedRecord> received = new ArrayList<>();
     private final List<UUID> receivedDeletions = new ArrayList<>();
     private @Nullable AdminResult result;
@@ -87,15 +87,15 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldRefuseAWitnessRequestThatNamesNoProcess() {
+    void shouldRejectAWitnessRequestThatNamesNoProcess() {
         writer.witnessRequest().correlationId(9).brokerId(-1).incarnation(7);
         byte[] message = writer.copy();
 
-        WireFormatException refused = assertThrows(
+        WireFormatException rejected = assertThrows(
                 WireFormatException.class,
                 () -> requests.handle(CONNECTION, WitnessRequestDecoder.TEMPLATE_ID, message));
 
-        assertEquals("no such process: message=WitnessRequest, brokerId=-1, incarnation=7", refused.getMessage());
+        assertEquals("no such process: message=WitnessRequest, brokerId=-1, incarnation=7", rejected.getMessage());
         assertEquals(Map.of(), asked);
     }
 
@@ -103,9 +103,9 @@ class ControlRequestsTest implements ControlRequests.Host {
     void shouldAnswerWithTheNewTopic() {
         result = new AdminResult.Done(Records.TOPIC);
 
-        AdminAnswer reply = createTopic(3, 3, 2);
+        AdminReply reply = createTopic(3, 3, 2);
 
-        assertEquals(new AdminAnswer(ErrorCode.NONE, Records.TOPIC.topicId(), List.of(), ""), reply);
+        assertEquals(new AdminReply(ErrorCode.NONE, Records.TOPIC.topicId(), List.of(), ""), reply);
         assertEquals(new CreateTopic("orders", 3, 3, 2, Durability.REPLICATED), wishes.get(0));
     }
 
@@ -123,19 +123,19 @@ class ControlRequestsTest implements ControlRequests.Host {
     @Test
     void shouldPassOnWhyThereIsNoTopic() {
         result = new AdminResult.Exists("it is there");
-        assertRefused(ErrorCode.TOPIC_EXISTS, "it is there");
-        result = new AdminResult.Refused("too few brokers");
-        assertRefused(ErrorCode.INVALID_REQUEST, "too few brokers");
+        assertRejected(ErrorCode.TOPIC_EXISTS, "it is there");
+        result = new AdminResult.Rejected("too few brokers");
+        assertRejected(ErrorCode.INVALID_REQUEST, "too few brokers");
         result = new AdminResult.Busy("not now");
-        assertRefused(ErrorCode.BACK_PRESSURE, "not now");
+        assertRejected(ErrorCode.BACK_PRESSURE, "not now");
         result = new AdminResult.Unknown("not there");
-        assertRefused(ErrorCode.UNKNOWN_TOPIC, "not there");
+        assertRejected(ErrorCode.UNKNOWN_TOPIC, "not there");
         result = new AdminResult.NoChange("so already");
-        assertRefused(ErrorCode.NO_CHANGE, "so already");
+        assertRejected(ErrorCode.NO_CHANGE, "so already");
         result = null;
-        assertRefused(ErrorCode.NOT_CONTROLLER, "the broker is not the controller: brokerId=1; ask the controller");
+        assertRejected(ErrorCode.NOT_CONTROLLER, "the broker is not the controller: brokerId=1; ask the controller");
         isController = false;
-        assertRefused(ErrorCode.NOT_CONTROLLER, "the broker is not the controller: brokerId=1; ask the controller");
+        assertRejected(ErrorCode.NOT_CONTROLLER, "the broker is not the controller: brokerId=1; ask the controller");
     }
 
     @Test
@@ -161,7 +161,7 @@ class ControlRequestsTest implements ControlRequests.Host {
 
     // I-16, CP-01: a message of an older controller changes nothing.
     @Test
-    void shouldRefuseRecordsOfAnOlderController() {
+    void shouldRejectRecordsOfAnOlderController() {
         UpdateStatesReplyDecoder reply = updateStates(4);
 
         assertEquals(ErrorCode.STALE_CONTROLLER_EPOCH, ErrorCode.of(reply.code()));
@@ -198,7 +198,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldRefuseRecordsThatCannotBeRead() {
+    void shouldRejectRecordsThatCannotBeRead() {
         encodeStates(5, "{\"leader\":".getBytes(StandardCharsets.UTF_8));
         requests.handle(CONNECTION, UpdateStatesRequestEncoder.TEMPLATE_ID, writer.copy());
 
@@ -227,7 +227,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldRefuseWhatIsNoRequestForTheConductor() {
+    void shouldRejectWhatIsNoRequestForTheConductor() {
         WireFormatException wrongKind = assertThrows(
                 WireFormatException.class,
                 () -> requests.handle(CONNECTION, ProduceRequestEncoder.TEMPLATE_ID, new byte[16]));
@@ -245,7 +245,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         result = new AdminResult.Unanswered(Records.TOPIC, "not yet: withoutAnswer=[3]");
 
         assertEquals(
-                new AdminAnswer(
+                new AdminReply(
                         ErrorCode.REPLICAS_NOT_READY, Records.TOPIC.topicId(), List.of(), "not yet: withoutAnswer=[3]"),
                 createTopic(3, 3, 2));
         assertEquals(1_000_000_000L, waitNs);
@@ -253,7 +253,7 @@ class ControlRequestsTest implements ControlRequests.Host {
 
     // What this version does not know is refused, and not taken for something else.
     @Test
-    void shouldRefuseCommandsThatItDoesNotUnderstand() {
+    void shouldRejectCommandsThatItDoesNotUnderstand() {
         assertInvalid(
                 new AdminCommand((short) 99, 0, "t", Map.of(), List.of()),
                 "unknown operation: operation=99; the client is newer than the broker, update the brokers");
@@ -309,14 +309,14 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     private void assertInvalid(AdminCommand command, String text) {
-        assertEquals(AdminAnswer.of(ErrorCode.INVALID_REQUEST, text), send(command));
+        assertEquals(AdminReply.of(ErrorCode.INVALID_REQUEST, text), send(command));
     }
 
-    private void assertRefused(ErrorCode code, String text) {
-        assertEquals(AdminAnswer.of(code, text), createTopic(3, 3, 2));
+    private void assertRejected(ErrorCode code, String text) {
+        assertEquals(AdminReply.of(code, text), createTopic(3, 3, 2));
     }
 
-    private AdminAnswer createTopic(int partitions, int replicationFactor, int minIsr) {
+    private AdminReply createTopic(int partitions, int replicationFactor, int minIsr) {
         return send(new AdminCommand(
                 AdminOperation.CREATE_TOPIC.code(),
                 1000,
@@ -328,13 +328,13 @@ class ControlRequestsTest implements ControlRequests.Host {
                 List.of()));
     }
 
-    private AdminAnswer send(AdminCommand command) {
+    private AdminReply send(AdminCommand command) {
         command.encode(writer, 7);
         requests.handle(CONNECTION, AdminRequestEncoder.TEMPLATE_ID, writer.copy());
         UnsafeBuffer reply = last();
         AdminReplyDecoder decoder = reader.adminReply(reply, 0, reply.capacity());
         assertEquals(7, decoder.correlationId());
-        return AdminAnswer.decode(decoder);
+        return AdminReply.decode(decoder);
     }
 
     private InitProducerIdReplyDecoder initProducerId(long previousId, short previousEpoch) {
@@ -397,7 +397,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
-    public boolean admin(AdminWish wish, long wait, Consumer<@Nullable AdminResult> reply) {
+    public boolean admin(ControllerRequest wish, long wait, Consumer<@Nullable AdminResult> reply) {
         wishes.add(wish);
         waitNs = wait;
         if (isController) {

@@ -11,7 +11,7 @@ import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.office.VirtualCluster;
+import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.coordination.ConnectionLostException;
@@ -171,7 +171,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
     // I-15: a replica that joins must be registered under the incarnation that joins.
     @Test
-    void shouldRefuseGrowthWhenTheJoinerIsRegisteredUnderAnotherIncarnation() {
+    void shouldRejectGrowthWhenTheJoinerIsRegisteredUnderAnotherIncarnation() {
         PartitionState from = given(ONE, TWO);
         PartitionState grown = from.withIsr(List.of(ONE, TWO, new Replica(3, 4)), List.of());
 
@@ -183,7 +183,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
     // The joiner restarts between the leader's look at the registrations and the write.
     @Test
-    void shouldRefuseGrowthWhenTheJoinerRestartedAndTheViewIsOld() {
+    void shouldRejectGrowthWhenTheJoinerRestartedAndTheViewIsOld() {
         PartitionState from = given(ONE, TWO);
         cluster.delete(MetadataKeys.brokerId(3));
         cluster.put(MetadataKeys.brokerIncarnation(3), "8");
@@ -197,7 +197,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
     // The joiner's registration ends between the reading of its counter and the write.
     @Test
-    void shouldRefuseGrowthWhenTheJoinersRegistrationVanished() {
+    void shouldRejectGrowthWhenTheJoinersRegistrationVanished() {
         PartitionState from = given(ONE, TWO);
         cluster.delete(MetadataKeys.brokerId(3));
         PartitionState grown = from.withIsr(List.of(ONE, TWO, THREE), List.of());
@@ -210,7 +210,7 @@ class IsrProposalsTest implements IsrProposals.Events {
     }
 
     @Test
-    void shouldRefuseGrowthWhenTheJoinerIsLeaving() {
+    void shouldRejectGrowthWhenTheJoinerIsLeaving() {
         PartitionState from = given(ONE, TWO);
         BrokerRegistration leaving = new BrokerRegistration(
                 3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "folder-3", BrokerRegistration.Status.LEAVING);
@@ -242,7 +242,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
     // A zombie: its registration is gone, and somebody registered again under its id.
     @Test
-    void shouldWriteNothingWhenTheOwnRegistrationIsOfALaterLife() {
+    void shouldWriteNothingWhenTheOwnRegistrationIsOfALaterIncarnation() {
         PartitionState from = given(ONE, TWO, THREE);
         cluster.put(MetadataKeys.brokerIncarnation(1), "9");
 

@@ -6,7 +6,7 @@ import io.tidemark.conductor.cluster.CountingCoordination;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.office.VirtualCluster;
+import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.coordination.Session;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class SmallPartsTest {
     // At the limit a command is taken; one past it is refused, and that is remembered.
     @Test
-    void shouldRefuseCommandsWhenTheQueueIsFull() {
+    void shouldRejectCommandsWhenTheQueueIsFull() {
         ConductorQueue queue = new ConductorQueue("conductor", 4);
         AtomicInteger wakeUps = new AtomicInteger();
         queue.wakeUp(wakeUps::incrementAndGet);

@@ -12,13 +12,13 @@ class WatchdogTest {
 
     private long moves;
     private int pings;
-    private boolean answers = true;
+    private boolean replies = true;
 
     private final Watchdog watch = new Watchdog(
             () -> moves,
             () -> {
                 pings++;
-                moves += answers ? 1 : 0;
+                moves += replies ? 1 : 0;
                 return true;
             },
             PATIENCE);
@@ -33,7 +33,7 @@ class WatchdogTest {
 
     @Test
     void shouldNoticeALaneThatDoesNotAnswerAndThatMovesAgain() {
-        answers = false;
+        replies = false;
         long now = 0;
         while (!watch.isStill(now)) {
             now += 100;
@@ -49,7 +49,7 @@ class WatchdogTest {
     // A disk that has nothing to force for long, and then a force that takes its time.
     @Test
     void shouldNotCountTimeInWhichThereWasNothingToDo() {
-        answers = false;
+        replies = false;
         long now = 0;
         for (; now < 2 * PATIENCE; now += 100) {
             watch.rest();

@@ -81,7 +81,7 @@ class ClusterImageTest {
     }
 
     @Test
-    void shouldRefuseImpossibleRegistrations() {
+    void shouldRejectImpossibleRegistrations() {
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(1, 5, 6));
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(-1, 5, 5));
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(1, 5, 4, 5));

@@ -109,7 +109,7 @@ class ControllerCoreTest {
 
     // CP-14: while a write is under way any number of changes cost nothing; then one decision on the present.
     @Test
-    void shouldCoalesceChangesWhileAWriteIsUnderWay() {
+    void shouldCoalesceChangesWhileAWriteIsInFlight() {
         start(without(1));
         for (int i = 0; i < 20; i++) {
             core.onBrokers(i % 2 == 0 ? brokers(broker(3, 30, 30)) : without(1));
@@ -281,7 +281,7 @@ class ControllerCoreTest {
 
     // The store says no: somebody else's topic has the name, or the topic does not fit.
     @Test
-    void shouldAnswerRefusalsAndFailures() {
+    void shouldAnswerRejectionsAndFailures() {
         start(without(3));
         core.admin(1, new CreateTopic("new", 1, 3, 2, Durability.REPLICATED));
         core.admin(2, new CreateTopic("new", 1, 2, 2, Durability.REPLICATED));
@@ -289,14 +289,14 @@ class ControllerCoreTest {
         core.admin(3, new CreateTopic("new", 1, 2, 2, Durability.REPLICATED));
         core.onTopicNotStored(3, Optional.of("too large"));
 
-        assertTrue(((AdminResult.Refused) out.reply(1)).message().startsWith("too few brokers"));
+        assertTrue(((AdminResult.Rejected) out.reply(1)).message().startsWith("too few brokers"));
         assertTrue(out.reply(2) instanceof AdminResult.Exists);
-        assertEquals(new AdminResult.Refused("too large"), out.reply(3));
+        assertEquals(new AdminResult.Rejected("too large"), out.reply(3));
         assertEquals(2, out.creations.size());
     }
 
     @Test
-    void shouldRefuseRecordsThatDoNotFit() {
+    void shouldRejectRecordsThatDoNotFit() {
         start(all());
         core.admin(1, new CreateTopic("new", 2, 1, 1, Durability.REPLICATED));
         List<VersionedState> one = out.creations.get(0).stored(V1).subList(0, 1);
@@ -361,7 +361,7 @@ class ControllerCoreTest {
 
     // CP-06: what cannot be is refused, and nothing is written.
     @Test
-    void shouldRefusePartitionsThatCannotBeAdded() {
+    void shouldRejectPartitionsThatCannotBeAdded() {
         start(all());
         core.admin(1, new AddPartitions("new", 5, Placement.SPREAD, List.of()));
         core.admin(2, new CreateTopic("new", 3, 2, 2, Durability.REPLICATED));
@@ -373,7 +373,7 @@ class ControllerCoreTest {
         assertEquals(new AdminResult.Unknown("unknown topic: topic=new; check its name"), out.reply(1));
         assertTrue(out.reply(3) instanceof AdminResult.Busy);
         assertEquals(
-                new AdminResult.Refused("partitions cannot be removed: topic=new, partitions=3, wanted=2; their records"
+                new AdminResult.Rejected("partitions cannot be removed: topic=new, partitions=3, wanted=2; their records"
                         + " would be lost, and keys would move to other partitions; create another topic and copy the"
                         + " records"),
                 out.reply(4));
@@ -494,7 +494,7 @@ class ControllerCoreTest {
 
     // K-04: the answer is lost, the write landed: found done. It did not land: written again under the same condition.
     @Test
-    void shouldSettleAWishWhoseOutcomeIsUnknown() {
+    void shouldSettleARequestWhoseOutcomeIsUnknown() {
         start(four());
         core.admin(1, wish(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
         PartitionState started = out.lastState();
@@ -511,7 +511,7 @@ class ControllerCoreTest {
 
     // CP-12: the leader changed the ISR meanwhile; the wish is decided anew on what is stored now.
     @Test
-    void shouldDecideAWishAnewAfterAConflict() {
+    void shouldDecideARequestAgainAfterAConflict() {
         start(four());
         core.admin(1, wish(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
         core.onWriteConflict(P0);
@@ -525,7 +525,7 @@ class ControllerCoreTest {
 
     // A dead leader comes first; the wish waits for that write.
     @Test
-    void shouldMoveALeaderBeforeAWish() {
+    void shouldMoveALeaderBeforeARequest() {
         start(without(1));
         core.admin(1, wish(PartitionChanges.Kind.ELECT_PREFERRED, 0));
         PartitionState moved = out.lastState();
@@ -613,8 +613,8 @@ class ControllerCoreTest {
     }
 
     @Test
-    void shouldRefuseAnUncleanElectionWhereACleanOneIsPossible() {
-        Ruling ruling = LeaderSelector.unclean("t-0", LED_BY_A, without(1), Map.of());
+    void shouldRejectAnUncleanElectionWhereACleanOneIsPossible() {
+        PartitionDecision ruling = LeaderSelector.unclean("t-0", LED_BY_A, without(1), Map.of());
         assertEquals(PartitionResult.Outcome.REFUSED, ruling.outcome());
         assertEquals(
                 PartitionResult.Outcome.REFUSED,

@@ -151,7 +151,7 @@ class LeaderSelectorTest {
 
     // The evidence is about an earlier life of the leader, or about another process.
     @Test
-    void shouldKeepALeaderWhoseEarlierLifeIsDead() {
+    void shouldKeepALeaderWhoseEarlierIncarnationIsDead() {
         BrokerRegistration[] all = {broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30)};
         assertTrue(early(ALL_IN_SYNC, dead(new Replica(1, 9), B, C), all).isEmpty());
         assertTrue(early(ALL_IN_SYNC, dead(B, A, C), all).isEmpty());

@@ -160,9 +160,9 @@ class PartitionReassignmentTest {
 
     // C-04: a cancel, or another target, would leave fewer than minIsr in sync.
     @Test
-    void shouldRefuseToTakeTheIsrBelowItsMinimum() {
+    void shouldRejectToTakeTheIsrBelowItsMinimum() {
         PartitionState one = inSync(started(WHOLE, 4, 5, 6), A, D, E);
-        Ruling cancel = PartitionReassignment.cancel("t-0", one, ALL);
+        PartitionDecision cancel = PartitionReassignment.cancel("t-0", one, ALL);
         assertNull(cancel.next());
         assertTrue(
                 cancel.message()
@@ -174,7 +174,7 @@ class PartitionReassignmentTest {
 
     // CP-08: another target replaces the one under way; what only the old one had is dropped.
     @Test
-    void shouldReplaceTheTargetOfAMoveUnderWay() {
+    void shouldReplaceTheTargetOfAMoveInFlight() {
         PartitionState half = inSync(started(WHOLE, 4, 5, 6), A, B, C, D);
         PartitionState next = started(half, 1, 5);
 
@@ -186,12 +186,12 @@ class PartitionReassignmentTest {
 
     // CP-08: a bad request is refused, and says why; one for what is so already changes nothing.
     @Test
-    void shouldRefuseBadRequests() {
+    void shouldRejectBadRequests() {
         assertMessage("a partition needs a replica: partition=t-0", List.of());
         assertMessage("a broker is named twice: partition=t-0, replicas=[4, 4]", List.of(4, 4));
         assertMessage("a new replica needs a running broker: partition=t-0, replicas=[1, 9], broker=9", List.of(1, 9));
         assertMessage("the replicas are there or on their way already: partition=t-0", List.of(1, 2, 3));
-        Ruling again = PartitionReassignment.start("t-0", started(WHOLE, 4, 5, 6), List.of(4, 5, 6), ALL);
+        PartitionDecision again = PartitionReassignment.start("t-0", started(WHOLE, 4, 5, 6), List.of(4, 5, 6), ALL);
         assertEquals(PartitionResult.Outcome.NO_CHANGE, again.outcome());
         assertEquals(
                 PartitionResult.Outcome.NO_CHANGE,
@@ -199,7 +199,7 @@ class PartitionReassignmentTest {
     }
 
     private static void assertMessage(String begin, List<Integer> target) {
-        Ruling ruling = PartitionReassignment.start("t-0", WHOLE, target, ALL);
+        PartitionDecision ruling = PartitionReassignment.start("t-0", WHOLE, target, ALL);
         assertNull(ruling.next());
         assertTrue(ruling.message().startsWith(begin), ruling.message());
     }
@@ -244,7 +244,7 @@ class PartitionReassignmentTest {
         });
     }
 
-    private static PartitionState orSame(Ruling ruling, PartitionState state) {
+    private static PartitionState orSame(PartitionDecision ruling, PartitionState state) {
         PartitionState next = ruling.next();
         return next == null ? state : next;
     }

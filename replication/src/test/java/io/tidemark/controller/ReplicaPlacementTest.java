@@ -36,7 +36,7 @@ class ReplicaPlacementTest {
     }
 
     @Test
-    void shouldRefuseMoreReplicasThanBrokers() {
+    void shouldRejectMoreReplicasThanBrokers() {
         assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.sequential(List.of(1, 2), 1, 3));
         assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.spread(brokers(2, 0), 0, 1, new Random(1)));
         assertThrows(IllegalArgumentException.class, () -> ReplicaPlacement.spread(brokers(2, 0), 1, 0, new Random(1)));

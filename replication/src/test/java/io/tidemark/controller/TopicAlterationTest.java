@@ -86,11 +86,11 @@ class TopicAlterationTest {
 
     // The name of the way there is no wish.
     @Test
-    void shouldRefuseADurabilityThatIsNone() {
+    void shouldRejectADurabilityThatIsNone() {
         ControllerCore core = started(TOPIC);
         core.admin(1, set("durability", "FSYNCING"));
         assertEquals(
-                new AdminResult.Refused(
+                new AdminResult.Rejected(
                         "unknown durability: topic=t, durability=FSYNCING; known are" + " [REPLICATED, FSYNCED]"),
                 out.reply(1));
     }
@@ -163,14 +163,14 @@ class TopicAlterationTest {
     }
 
     @Test
-    void shouldRefuseWhatCannotBe() {
+    void shouldRejectWhatCannotBe() {
         ControllerCore core = started(TOPIC);
-        assertRefused(core, 1, set("min.isr", "4"), "min.isr='4'; choose 1 to 3");
-        assertRefused(core, 2, set("min.isr", ""), "min.isr=''");
-        assertRefused(core, 3, set("min.isr", "many"), "min.isr='many'");
-        assertRefused(core, 4, set("retention.ms", "-2"), "retention.ms=-2; choose 0 to");
-        assertRefused(core, 5, set("retention.bytes", "1.5"), "retention.bytes=1.5, topic=t");
-        assertRefused(core, 6, set("colour", "1"), "setting=colour; known are [durability, min.isr, retention.");
+        assertRejected(core, 1, set("min.isr", "4"), "min.isr='4'; choose 1 to 3");
+        assertRejected(core, 2, set("min.isr", ""), "min.isr=''");
+        assertRejected(core, 3, set("min.isr", "many"), "min.isr='many'");
+        assertRejected(core, 4, set("retention.ms", "-2"), "retention.ms=-2; choose 0 to");
+        assertRejected(core, 5, set("retention.bytes", "1.5"), "retention.bytes=1.5, topic=t");
+        assertRejected(core, 6, set("colour", "1"), "setting=colour; known are [durability, min.isr, retention.");
         core.admin(7, set("min.isr", "2"));
         assertTrue(out.reply(7) instanceof AdminResult.NoChange, out.reply(7).toString());
         core.admin(8, new AlterTopic("absent", Map.of("min.isr", "1")));
@@ -180,9 +180,9 @@ class TopicAlterationTest {
         assertTrue(out.reply(10) instanceof AdminResult.Busy, out.reply(10).toString());
     }
 
-    private void assertRefused(ControllerCore core, long requestId, AlterTopic wish, String part) {
+    private void assertRejected(ControllerCore core, long requestId, AlterTopic wish, String part) {
         core.admin(requestId, wish);
-        String message = ((AdminResult.Refused) out.reply(requestId)).message();
+        String message = ((AdminResult.Rejected) out.reply(requestId)).message();
         assertTrue(message.contains(part), message);
         assertEquals(List.of(), out.creations);
     }

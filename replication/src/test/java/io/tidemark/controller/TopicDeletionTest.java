@@ -99,7 +99,7 @@ class TopicDeletionTest {
         ControllerCore core = started(false);
         core.admin(1, any("t"));
         assertEquals(
-                new AdminResult.Refused("topics are not deleted in this cluster: topic=t, delete.topic.enable=false;"
+                new AdminResult.Rejected("topics are not deleted in this cluster: topic=t, delete.topic.enable=false;"
                         + " set delete.topic.enable=true on the brokers to allow it"),
                 out.reply(1));
         assertTrue(out.deletions.isEmpty());
@@ -110,8 +110,8 @@ class TopicDeletionTest {
     void shouldDeleteOnlyTheTopicOfTheWantedId() {
         ControllerCore core = started(true);
         core.admin(1, new DeleteTopic("t", Optional.of(new UUID(9, 9))));
-        AdminResult.Unknown refusal = (AdminResult.Unknown) out.reply(1);
-        assertTrue(refusal.message().contains("topicId=" + ID), refusal.message());
+        AdminResult.Unknown rejection = (AdminResult.Unknown) out.reply(1);
+        assertTrue(rejection.message().contains("topicId=" + ID), rejection.message());
         core.admin(2, new DeleteTopic("t", Optional.of(ID)));
         assertEquals(Map.of(2L, TOPIC), out.deletions);
     }
@@ -122,7 +122,7 @@ class TopicDeletionTest {
         ControllerCore core = started(true);
         core.admin(1, any("t"));
         core.onTopicNotDeleted(1, "why");
-        assertEquals(new AdminResult.Refused("why"), out.reply(1));
+        assertEquals(new AdminResult.Rejected("why"), out.reply(1));
         core.admin(2, any("t"));
         assertEquals(Map.of(1L, TOPIC, 2L, TOPIC), out.deletions);
         assertEquals(List.of(), out.publishedDeletions);

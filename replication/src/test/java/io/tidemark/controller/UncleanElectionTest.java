@@ -193,7 +193,7 @@ class UncleanElectionTest {
     // D-04: the only member of the ISR leads, and its log is damaged. Nobody else surely has everything, so only an
     // operator can have another one lead; the leader does not have to be stopped for that.
     @Test
-    void shouldReplaceALeaderWhoseLogIsDamagedForAnOperator() {
+    void shouldReplaceALeaderWhoseLogIsCorruptForAnOperator() {
         start(RATHER, ALONE, broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30));
         core.tick(60 * SECOND_NS);
         assertTrue(out.writes.isEmpty());
@@ -225,7 +225,7 @@ class UncleanElectionTest {
 
     // Both members lost their power, and the log of one is damaged besides: it may have had more than the other.
     @Test
-    void shouldElectNobodyByItselfWhenALogIsDamaged() {
+    void shouldElectNobodyByItselfWhenALogIsCorrupt() {
         PartitionState both = Fixtures.state(A, List.of(A, B), List.of());
         start(NEVER, both, broker(1, 11, 11, 1), broker(2, 21, 21, 1));
         core.onLogEnd(P0, new Replica(1, 11), LogEnd.DAMAGED);
@@ -318,11 +318,11 @@ class UncleanElectionTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoTruthValue() {
+    void shouldRejectWhatIsNoModelValue() {
         start(NEVER, ALONE, broker(1, 10, 10));
         core.admin(1, new AlterTopic("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "yes")));
         assertEquals(
-                new AdminResult.Refused("a setting must be true or false: unclean.leader.election.enable=yes, topic=t"),
+                new AdminResult.Rejected("a setting must be true or false: unclean.leader.election.enable=yes, topic=t"),
                 out.reply(1));
     }
 }

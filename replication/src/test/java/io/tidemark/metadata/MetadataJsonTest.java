@@ -196,7 +196,7 @@ class MetadataJsonTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoJsonObject() {
+    void shouldRejectWhatIsNoJsonObject() {
         for (String text : new String[] {
             "", "[]", "7", "{", "{\"a\":}", "{\"a\":1,\"a\":2}", STATE_JSON + "x", STATE_JSON + "{}", "\u0000", "null"
         }) {
@@ -209,7 +209,7 @@ class MetadataJsonTest {
     }
 
     @Test
-    void shouldRefuseBadBrokersTopicsAndNumbers() {
+    void shouldRejectBadBrokersTopicsAndNumbers() {
         assertBad(MetadataJson::decodeBroker, "field is missing: field=broker", "{}");
         assertBad(MetadataJson::decodeTopic, "field is missing: field=name", "{}");
         assertBad(

@@ -261,7 +261,7 @@ class IsrMembershipTest {
 
     // RP-17 c: right after an election nobody has fetched yet, and records are written at once.
     @Test
-    void shouldNotJudgeFollowersBeforeTheirFirstFetch() {
+    void shouldNotCheckFollowersBeforeTheirFirstFetch() {
         leader.onBrokers(List.of(A, B, C), 0);
         long elected = 1_000 * SECOND;
         leader.begin(

@@ -106,7 +106,7 @@ class LeaderSafetyTest {
         private final boolean[] registered;
         private final Map<Replica, Long> fetched = new HashMap<>();
         private final List<PartitionState> sent = new ArrayList<>();
-        private final List<Runnable> answers = new ArrayList<>();
+        private final List<Runnable> replies = new ArrayList<>();
         private final long initialHighWatermark;
         private PartitionState stored;
         private long logEnd;
@@ -247,10 +247,10 @@ class LeaderSafetyTest {
                 checkGrowth(proposal);
                 stored = proposal;
                 writes++;
-                answers.add(() -> leader.onStateCommitted(proposal, now));
+                replies.add(() -> leader.onStateCommitted(proposal, now));
             } else {
                 PartitionState current = stored;
-                answers.add(() -> {
+                replies.add(() -> {
                     leader.onIsrProposalFailed(proposal, now);
                     leader.onStateCommitted(current, now);
                 });
@@ -258,8 +258,8 @@ class LeaderSafetyTest {
         }
 
         private void answerOne() {
-            if (!answers.isEmpty()) {
-                answers.remove(0).run();
+            if (!replies.isEmpty()) {
+                replies.remove(0).run();
             }
         }
 
@@ -311,7 +311,7 @@ class LeaderSafetyTest {
                 while (!sent.isEmpty()) {
                     writeOne();
                 }
-                while (!answers.isEmpty()) {
+                while (!replies.isEmpty()) {
                     answerOne();
                 }
                 check();

@@ -1,7 +1,7 @@
 package io.tidemark.partition;
 
 import io.tidemark.conductor.IsrWrites;
-import io.tidemark.conductor.office.ControllerWrites;
+import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.pipeline.PartitionRole;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class ModelWorld {
     }
 
     /** An answer to a fetch, on its way. */
-    private record Answer(
+    private record Reply(
             int epoch, boolean diverges, int endEpoch, long endOffset, List<MemoryLog.Entry> entries, long committed) {}
 
     /** A write of a leader, on its way to the store, or decided with the answer on its way back. */
@@ -101,7 +101,7 @@ final class ModelWorld {
         private PartitionRole role = PartitionRole.NONE;
         private @Nullable PartitionLeader leader;
         private @Nullable PartitionFollower follower;
-        private @Nullable Answer answer;
+        private @Nullable Reply answer;
         private @Nullable Write write;
         private boolean knowsBrokers;
 
@@ -513,7 +513,7 @@ final class ModelWorld {
         int lastEpoch = node.log.lastBatchEpoch();
         if (to.log.diverges(lastEpoch, offset)) {
             EpochEnd end = to.log.endOffsetForEpoch(lastEpoch);
-            node.answer = new Answer(epoch, true, end.epoch(), end.endOffset(), List.of(), leader.highWatermark());
+            node.answer = new Reply(epoch, true, end.epoch(), end.endOffset(), List.of(), leader.highWatermark());
             return;
         }
         if (leader.onFollowerFetch(node.id, node.incarnation, epoch, offset, nowNs) == FetchCheck.OK) {
@@ -521,12 +521,12 @@ final class ModelWorld {
             for (long at = offset; at < to.log.end(); at++) {
                 entries.add(to.log.at(at));
             }
-            node.answer = new Answer(epoch, false, -1, -1, entries, leader.highWatermark());
+            node.answer = new Reply(epoch, false, -1, -1, entries, leader.highWatermark());
         }
     }
 
     private static void answer(Node node) {
-        Answer answer = node.answer;
+        Reply answer = node.answer;
         PartitionFollower follower = node.follower;
         node.answer = null;
         if (answer == null || follower == null || !follower.accepts(answer.epoch)) {

@@ -133,7 +133,7 @@ class PartitionFollowerTest {
 
     // RP-08: the leader keeps 1000..2000, the follower has 0..400: it starts again at 1000 with a watermark of 1000.
     @Test
-    void shouldRaiseWatermarkWhenLogStartsAnew() {
+    void shouldRaiseWatermarkWhenLogStartsAgain() {
         follower.begin(state(2), 0, 400, 300);
 
         follower.onTruncated(1_000, 1_000);
@@ -187,7 +187,7 @@ class PartitionFollowerTest {
     }
 
     @Test
-    void shouldRefuseOffsetsOutOfOrder() {
+    void shouldRejectOffsetsOutOfOrder() {
         assertThrows(IllegalArgumentException.class, () -> follower.begin(state(1), 5, 4, 0));
         follower.begin(state(1), 0, 4, 0);
         assertThrows(IllegalArgumentException.class, () -> follower.onAppended(3));

@@ -342,7 +342,7 @@ class PartitionLeaderTest {
 
     // A refused proposal with an unchanged record is repeated, but not at once.
     @Test
-    void shouldRepeatRefusedProposalAfterAPause() {
+    void shouldRepeatRejectedProposalAfterAPause() {
         leader.begin(state(List.of(A, B), List.of()), 0, 10, 0, 0);
         fetch(C, 10, MS);
         leader.onIsrProposalFailed(out.last(), 2 * MS);
@@ -385,7 +385,7 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void shouldRefuseUseBeforeTheFirstEpoch() {
+    void shouldRejectUseBeforeTheFirstEpoch() {
         assertThrows(IllegalStateException.class, () -> leader.tick(0));
         assertThrows(IllegalArgumentException.class, () -> LagLimit.ofTime(0));
     }

@@ -58,18 +58,18 @@ class PartitionStateTest {
     }
 
     @Test
-    void shouldRefuseLeaderOutsideIsr() {
-        assertRefused("the leader must be in the ISR", () -> STATE.withLeader(A, List.of(B, C), List.of()));
+    void shouldRejectLeaderOutsideIsr() {
+        assertRejected("the leader must be in the ISR", () -> STATE.withLeader(A, List.of(B, C), List.of()));
         // The right broker of a wrong incarnation is somebody else.
-        assertRefused(
+        assertRejected(
                 "the leader must be in the ISR", () -> STATE.withLeader(new Replica(1, 11), List.of(A, B), List.of()));
     }
 
     @Test
-    void shouldRefuseMembersThatHoldNoCopy() {
-        assertRefused(
+    void shouldRejectMembersThatHoldNoCopy() {
+        assertRejected(
                 "a member must hold the partition", () -> STATE.withIsr(List.of(A, B, new Replica(9, 1)), List.of()));
-        assertRefused("a member must hold the partition", () -> STATE.withIsr(List.of(A), List.of(new Replica(9, 1))));
+        assertRejected("a member must hold the partition", () -> STATE.withIsr(List.of(A), List.of(new Replica(9, 1))));
     }
 
     @Test
@@ -95,27 +95,27 @@ class PartitionStateTest {
 
     @Test
     void shouldKeepElrOnlyBelowMinimum() {
-        assertRefused("the ELR must be empty", () -> STATE.withIsr(List.of(A, B), List.of(C)));
-        assertRefused("in both ISR and ELR", () -> STATE.withIsr(List.of(A), List.of(new Replica(1, 9))));
+        assertRejected("the ELR must be empty", () -> STATE.withIsr(List.of(A, B), List.of(C)));
+        assertRejected("in both ISR and ELR", () -> STATE.withIsr(List.of(A), List.of(new Replica(1, 9))));
         assertEquals(List.of(B, C), STATE.withIsr(List.of(A), List.of(B, C)).elr());
     }
 
     @Test
-    void shouldRefuseBrokersNamedTwice() {
-        assertRefused("a broker is named twice", () -> STATE.withIsr(List.of(A, B, new Replica(2, 21)), List.of()));
-        assertRefused(
+    void shouldRejectBrokersNamedTwice() {
+        assertRejected("a broker is named twice", () -> STATE.withIsr(List.of(A, B, new Replica(2, 21)), List.of()));
+        assertRejected(
                 "a broker is named twice",
                 () -> PartitionState.initial(List.of(1, 1), List.of(A), 1, Durability.REPLICATED, 0));
-        assertRefused(
+        assertRejected(
                 "a new partition needs a live replica",
                 () -> PartitionState.initial(List.of(1), List.of(), 1, Durability.REPLICATED, 0));
-        assertRefused(
+        assertRejected(
                 "minIsr must be at least 1",
                 () -> PartitionState.initial(List.of(1), List.of(A), 0, Durability.REPLICATED, 0));
     }
 
     @Test
-    void shouldRefuseHalfAReplica() {
+    void shouldRejectHalfAReplica() {
         assertThrows(IllegalArgumentException.class, () -> new Replica(-1, 3));
         assertThrows(IllegalArgumentException.class, () -> new Replica(3, -1));
         assertTrue(Replica.NONE.isNone());
@@ -123,7 +123,7 @@ class PartitionStateTest {
         assertEquals("1@10", A.toString());
     }
 
-    private static void assertRefused(String part, org.junit.jupiter.api.function.Executable executable) {
+    private static void assertRejected(String part, org.junit.jupiter.api.function.Executable executable) {
         IllegalArgumentException e = assertThrows(IllegalArgumentException.class, executable);
         assertTrue(String.valueOf(e.getMessage()).contains(part), e.getMessage());
     }

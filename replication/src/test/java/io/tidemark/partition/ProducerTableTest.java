@@ -88,7 +88,7 @@ class ProducerTableTest {
 
     // A batch that overlaps another one without being equal to it was never sent by a sound client.
     @Test
-    void shouldRefuseBatchesThatOverlap() {
+    void shouldRejectBatchesThatOverlap() {
         append(PRODUCER, EPOCH, 0, 10);
         append(PRODUCER, EPOCH, 10, 10);
 

@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.conductor.ConductorProxy;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.ArrayDeque;

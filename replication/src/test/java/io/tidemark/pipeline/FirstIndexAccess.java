@@ -6,7 +6,7 @@ import io.tidemark.log.io.MemoryFileSystem;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -37,14 +37,14 @@ public class FirstIndexAccess {
     /** How many entries the file has: one for each batch, of one record each. */
     private static final int ENTRIES = 3;
 
-    private static final SegmentFolder FOLDER = folder();
+    private static final SegmentDirectory FOLDER = folder();
 
     private final Segment segment = new Segment(FOLDER, 0, (ENTRIES + 1) * BATCH_BYTES, null, null, false);
     private @Nullable OffsetIndex ofFirst;
     private @Nullable OffsetIndex ofSecond;
     private @Nullable OffsetIndex ofAppender;
 
-    private static SegmentFolder folder() {
+    private static SegmentDirectory folder() {
         MemoryFileSystem files = new MemoryFileSystem(0);
         Path directory = Path.of("/first-index-access");
         ByteBuffer entries = ByteBuffer.allocate(ENTRIES * OffsetIndex.ENTRY_BYTES);
@@ -59,7 +59,7 @@ public class FirstIndexAccess {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new SegmentFolder(files, directory, new MappingCache(1, 1), 4096, 1);
+        return new SegmentDirectory(files, directory, new MappingCache(1, 1), 4096, 1);
     }
 
     /** 0 for the last entry of the file, 1 for the new one, another number for a wrong one. */

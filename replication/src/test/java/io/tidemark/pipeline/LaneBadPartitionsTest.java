@@ -91,7 +91,7 @@ class LaneBadPartitionsTest extends LaneFixture {
             assertEquals(ErrorCode.NONE, client.reply(id).code());
             cluster.advanceMs(50);
         }
-        assertFalse(client.isAnswered(stuck));
+        assertFalse(client.isReplied(stuck));
         assertEquals(0, cluster.node(2).log(bad).logEndOffset());
         assertTrue(corrupted >= 5 && corrupted <= 15, "asked again after pauses only: " + corrupted);
         cluster.network.intercept(sent -> sent);

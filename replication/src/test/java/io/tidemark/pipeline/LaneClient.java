@@ -181,7 +181,7 @@ final class LaneClient implements ConnectionHandler {
         return reply;
     }
 
-    boolean isAnswered(long id) {
+    boolean isReplied(long id) {
         return replies.containsKey(id);
     }
 

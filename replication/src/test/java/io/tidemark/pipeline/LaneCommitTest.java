@@ -46,7 +46,7 @@ class LaneCommitTest extends LaneFixture {
         long id = client.produce(pid, 0, ALL, "a");
         cluster.run();
         assertEquals(1, cluster.node(2).log(pid).logEndOffset());
-        assertFalse(client.isAnswered(id));
+        assertFalse(client.isReplied(id));
         assertEquals(0, cluster.node(1).gauge(pid).highWatermark());
         cluster.node(3).transport().frozen = false;
         cluster.run();
@@ -67,7 +67,7 @@ class LaneCommitTest extends LaneFixture {
         cluster.run();
         assertEquals(ErrorCode.NONE, client.reply(leader).code());
         assertEquals(1, client.reply(leader).first());
-        assertFalse(client.isAnswered(none));
+        assertFalse(client.isReplied(none));
         assertEquals(3, cluster.node(1).log(pid).logEndOffset());
     }
 
@@ -83,7 +83,7 @@ class LaneCommitTest extends LaneFixture {
 
     // The stored ISR is below minISR: nothing is appended with acks ALL, and the HW stands still for acks LEADER.
     @Test
-    void shouldRefuseAcksAllWhenTheIsrIsTooSmall() {
+    void shouldRejectAcksAllWhenTheIsrIsTooSmall() {
         PartitionId pid = three();
         cluster.commitProposals = false;
         cluster.elect(pid, 1, 1);
@@ -120,7 +120,7 @@ class LaneCommitTest extends LaneFixture {
 
     // A flipped bit, two batches in one request, and bad acks: refused, nothing appended.
     @Test
-    void shouldRefuseABatchThatIsNotWholeAndSound() {
+    void shouldRejectABatchThatIsNotWholeAndSound() {
         PartitionId pid = three();
         byte[] sound = client.batch(-1, -1, -1, "value");
         byte[] flipped = sound.clone();
@@ -147,7 +147,7 @@ class LaneCommitTest extends LaneFixture {
         long patient = client.produce(pid, 0, ALL, 5000, client.batch(-1, -1, -1, "b"));
         cluster.advanceMs(200);
         assertEquals(ErrorCode.REQUEST_TIMED_OUT, client.reply(brief).code());
-        assertFalse(client.isAnswered(patient));
+        assertFalse(client.isReplied(patient));
         cluster.node(3).transport().frozen = false;
         cluster.run();
         assertEquals(ErrorCode.NONE, client.reply(patient).code());
@@ -162,11 +162,11 @@ class LaneCommitTest extends LaneFixture {
         cluster.run();
         cluster.node(1).leaseValid = false;
         cluster.node(3).transport().frozen = false;
-        long refused = client.produce(pid, 0, LEADER, "b");
+        long rejected = client.produce(pid, 0, LEADER, "b");
         cluster.run();
-        assertEquals(ErrorCode.COORDINATION_LOST, client.reply(refused).code());
+        assertEquals(ErrorCode.COORDINATION_LOST, client.reply(rejected).code());
         assertEquals(1, cluster.node(1).gauge(pid).highWatermark());
-        assertFalse(client.isAnswered(pending));
+        assertFalse(client.isReplied(pending));
         cluster.node(1).leaseValid = true;
         cluster.advanceMs(100);
         assertEquals(ErrorCode.NONE, client.reply(pending).code());
@@ -222,7 +222,7 @@ class LaneCommitTest extends LaneFixture {
         long later = client.produce(pid, 0, ALL, 30_000, client.batch(7, 0, 1, "b"));
         long repeated = client.produce(pid, 0, ALL, 30_000, batch);
         cluster.run();
-        assertFalse(client.isAnswered(repeated));
+        assertFalse(client.isReplied(repeated));
         assertEquals(2, cluster.node(1).log(pid).logEndOffset());
         cluster.node(3).transport().frozen = false;
         cluster.run();
@@ -238,7 +238,7 @@ class LaneCommitTest extends LaneFixture {
     // CL-05, F33: the sequence of a new batch is damaged on its way into that of a stored one. It is not stored, so it
     // must not pass for a repetition; nor for a control batch of a client.
     @Test
-    void shouldNotTakeADamagedBatchForAStoredOne() {
+    void shouldNotTakeACorruptBatchForAStoredOne() {
         PartitionId pid = three();
         client.produce(pid, 0, ALL, 30_000, client.batch(7, 0, 0, "a"));
         byte[] repeats = client.batch(7, 0, 1, "b");
@@ -322,7 +322,7 @@ class LaneCommitTest extends LaneFixture {
         cluster.node(3).stop();
         long pending = client.produce(pid, 0, ALL, "a");
         cluster.run();
-        assertFalse(client.isAnswered(pending));
+        assertFalse(client.isReplied(pending));
         assertTrue(cluster.node(1).conductor.lost.contains("3@" + dead));
         cluster.node(1).proxy().peerDead(3, dead);
         cluster.run();

@@ -167,13 +167,13 @@ class LaneConsumeTest extends LaneFixture {
         long waiting = client.consume(pid, 0, 10_000);
         long brief = client.consume(pid, 0, 50);
         cluster.run();
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         cluster.advanceMs(100);
         assertEquals(List.of(), client.reply(brief).values());
         holdFollowersBack();
         client.produce(pid, 0, LEADER, "a");
         cluster.run();
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         cluster.node(2).transport().frozen = false;
         cluster.node(3).transport().frozen = false;
         cluster.run();
@@ -241,7 +241,7 @@ class LaneConsumeTest extends LaneFixture {
     void shouldDropReadsOfAClosedConnection() {
         long waiting = client.consume(pid, 0, 10_000);
         cluster.run();
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         client.connection().close();
         cluster.run();
         LaneClient other = connect(1);

@@ -57,7 +57,7 @@ class LaneFailureTest extends LaneFixture {
 
     // A follower is given a leader that has died meanwhile, and cannot reach it: that starts a look at its port, too.
     @Test
-    void shouldTellOfALeaderThatRefusesTheFirstConnection() {
+    void shouldTellOfALeaderThatRejectsTheFirstConnection() {
         LaneNode follower = cluster.node(2);
         PartitionId other = cluster.create(1, 1, 3);
         PartitionState state =
@@ -155,19 +155,19 @@ class LaneFailureTest extends LaneFixture {
         cluster.run();
         assertEquals(List.of(solo), node.conductor.failedPartitions);
         assertNull(node.conductor.laneFailure);
-        assertTrue(client.isAnswered(parked));
+        assertTrue(client.isReplied(parked));
         assertEquals(PartitionRole.NONE, node.gauge(solo).role());
         assertEquals(1L, node.counters.snapshot().get("partitions.failed"));
-        long refused = client.produce(solo, -1, LEADER, "c");
+        long rejected = client.produce(solo, -1, LEADER, "c");
         cluster.node(3).transport().frozen = false;
         cluster.run();
-        assertEquals(ErrorCode.STORAGE_ERROR, client.reply(refused).code());
+        assertEquals(ErrorCode.STORAGE_ERROR, client.reply(rejected).code());
         assertEquals(ErrorCode.NONE, client.reply(pending).code());
     }
 
     // The ring takes as many events as it has slots, refuses one more, and takes it after the lane has run.
     @Test
-    void shouldRefuseAnEventWhenTheRingIsFull() {
+    void shouldRejectAnEventWhenTheRingIsFull() {
         LaneProxy proxy = cluster.node(1).proxy();
         for (int i = 0; i < LaneLimits.RING_SIZE; i++) {
             assertTrue(proxy.brokers(List.<BrokerRegistration>of()), "event " + i);

@@ -34,7 +34,7 @@ class LaneFetchTest {
 
     private LaneCluster cluster;
     private final List<Integer> mentioned = new ArrayList<>();
-    private final List<Set<Integer>> answered = new ArrayList<>();
+    private final List<Set<Integer>> replied = new ArrayList<>();
 
     @BeforeEach
     void start() {
@@ -71,7 +71,7 @@ class LaneFetchTest {
                     partitions.add(p.partition());
                 }
             }
-            answered.add(partitions);
+            replied.add(partitions);
         }
         return sent;
     }
@@ -83,7 +83,7 @@ class LaneFetchTest {
         }
         cluster.advanceMs(1200);
         mentioned.clear();
-        answered.clear();
+        replied.clear();
         return pids;
     }
 
@@ -129,7 +129,7 @@ class LaneFetchTest {
             }
         }
         cluster.run();
-        answered.clear();
+        replied.clear();
         cluster.node(2).transport().frozen = false;
         cluster.run();
         for (long id : ids) {
@@ -137,8 +137,8 @@ class LaneFetchTest {
         }
         Set<Integer> inFirstRound = new HashSet<>();
         for (int i = 0; i < PARTITIONS - 1; i++) {
-            assertEquals(1, answered.get(i).size());
-            inFirstRound.addAll(answered.get(i));
+            assertEquals(1, replied.get(i).size());
+            inFirstRound.addAll(replied.get(i));
         }
         assertEquals(PARTITIONS - 1, inFirstRound.size(), "each other partition came once before any came twice");
     }
@@ -196,7 +196,7 @@ class LaneFetchTest {
         slow.setReading(false);
         long first = client.produce(pid, 0, ALL, "v0");
         cluster.advanceMs(5000);
-        assertFalse(client.isAnswered(first));
+        assertFalse(client.isReplied(first));
         cluster.advanceMs(1000);
         assertEquals(ErrorCode.NONE, client.reply(first).code());
         assertNotSame(slow, connectionOfFollower());
@@ -223,7 +223,7 @@ class LaneFetchTest {
             cluster.network.cut(cluster.node(2).transport(), cluster.node(1).transport());
             long id = client.produce(pids.get(i), 0, ALL, "v" + i);
             cluster.run();
-            assertFalse(client.isAnswered(id));
+            assertFalse(client.isReplied(id));
             cluster.advanceMs(100);
             assertEquals(ErrorCode.NONE, client.reply(id).code());
         }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
@@ -65,7 +65,7 @@ class LaneHelloTest {
 
     // Without a registration nobody but clients is greeted.
     @Test
-    void shouldRefuseBrokersWhileNotRegistered() {
+    void shouldRejectBrokersWhileNotRegistered() {
         cluster.node(1).proxy().fence("session lost");
         cluster.run();
         String id = LaneCluster.CLUSTER_ID;
@@ -87,7 +87,7 @@ class LaneHelloTest {
         FakeConductor.Forwarded request = node.conductor.forwarded.get(0);
         assertEquals(AdminRequestDecoder.TEMPLATE_ID, request.templateId());
         MessageWriter writer = new MessageWriter();
-        AdminAnswer.of(ErrorCode.NOT_CONTROLLER, "").encode(writer, 1);
+        AdminReply.of(ErrorCode.NOT_CONTROLLER, "").encode(writer, 1);
         assertTrue(node.proxy().reply(request.connectionId(), writer.copy()));
         assertTrue(node.proxy().reply(12345, writer.copy()));
         cluster.run();

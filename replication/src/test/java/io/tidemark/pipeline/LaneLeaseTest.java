@@ -43,7 +43,7 @@ class LaneLeaseTest extends LaneFixture {
         long read = client.consume(pid, 0, 0);
         long offsets = client.offsets(pid);
         cluster.run();
-        assertFalse(client.isAnswered(none) && client.reply(none).code() == ErrorCode.NONE);
+        assertFalse(client.isReplied(none) && client.reply(none).code() == ErrorCode.NONE);
         assertEquals(List.of("v"), client.reply(read).values());
         assertEquals(ErrorCode.OFFSET_NOT_AVAILABLE, client.reply(offsets).code());
         assertEquals(1, cluster.node(2).log(pid).logEndOffset());
@@ -74,21 +74,21 @@ class LaneLeaseTest extends LaneFixture {
         cluster.node(3).transport().frozen = true;
         long waiting = client.produce(pid, 0, ALL, 10 * (int) PAST_LAG_MS, client.batch(-1, -1, -1, "a"));
         cluster.advanceMs(PAST_LAG_MS);
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         assertEquals(3, cluster.state(pid).isr().size());
         leases(true);
         cluster.advanceMs(1000);
         assertEquals(2, cluster.state(pid).isr().size());
-        assertTrue(client.isAnswered(waiting));
+        assertTrue(client.isReplied(waiting));
         assertEquals(ErrorCode.NONE, client.reply(waiting).code());
     }
 
     // K-01: the broker has begun a new life, but its lane has not heard of the end of the last one yet.
     @Test
-    void shouldAcknowledgeNothingByARoleOfAnEarlierLife() {
+    void shouldAcknowledgeNothingByARoleOfAnEarlierIncarnation() {
         PartitionId pid = cluster.create(1, 1, 1);
         assertEquals(ErrorCode.NONE, produce(pid, LEADER));
-        cluster.node(1).leasedLife = cluster.node(1).incarnation + 1;
+        cluster.node(1).leasedIncarnation = cluster.node(1).incarnation + 1;
         assertEquals(ErrorCode.COORDINATION_LOST, produce(pid, LEADER));
         assertEquals(ErrorCode.COORDINATION_LOST, produce(pid, ALL));
         assertEquals(1, cluster.node(1).log(pid).logEndOffset());

@@ -79,7 +79,7 @@ class LaneLimitsTest {
 
     // The lane's limit of pending requests over several connections: one past it is refused, nothing is appended.
     @Test
-    void shouldRefuseARequestPastTheLanesLimit() {
+    void shouldRejectARequestPastTheLanesLimit() {
         cluster.node(2).transport().frozen = true;
         List<LaneClient> clients = List.of(connect(), connect(), connect());
         produce(clients.get(0), PENDING_PER_CONNECTION - 1);
@@ -89,13 +89,13 @@ class LaneLimitsTest {
         long past = produce(clients.get(2), 1).get(0);
         assertEquals(ErrorCode.BACK_PRESSURE, clients.get(2).reply(past).code());
         assertEquals(PENDING, cluster.node(1).log(pid).logEndOffset());
-        assertFalse(clients.get(2).isAnswered(last.get(0)));
+        assertFalse(clients.get(2).isReplied(last.get(0)));
         assertEquals(1L, cluster.node(1).counters.snapshot().get("requests.refused"));
     }
 
     // Parked reads: at the limit they wait, one past it is told to come again.
     @Test
-    void shouldRefuseAParkedReadPastTheLimit() {
+    void shouldRejectAParkedReadPastTheLimit() {
         LaneClient client = connect();
         List<Long> ids = new ArrayList<>();
         for (int i = 0; i <= PARKED; i++) {
@@ -103,7 +103,7 @@ class LaneLimitsTest {
         }
         cluster.run();
         for (int i = 0; i < PARKED; i++) {
-            assertFalse(client.isAnswered(ids.get(i)));
+            assertFalse(client.isReplied(ids.get(i)));
         }
         assertEquals(ErrorCode.BACK_PRESSURE, client.reply(ids.get(PARKED)).code());
     }

@@ -40,7 +40,7 @@ final class LaneNode {
     long incarnation;
     boolean leaseValid = true;
     /** The life that has the lease; -1 for whichever asks. */
-    long leasedLife = -1;
+    long leasedIncarnation = -1;
     /** Whether the sync agent is stepped with the lane. */
     boolean syncs = true;
     /** Opens the log in a folder. */
@@ -112,7 +112,7 @@ final class LaneNode {
                 () -> image,
                 new LeaseRule(this::lease, settings.continuesAcksAll()),
                 counters,
-                new LaneDoors(1));
+                new ConnectionHandoff(1));
     }
 
     private boolean lease(long life) {
@@ -124,7 +124,7 @@ final class LaneNode {
                 throw exception;
             }
         }
-        return leaseValid && (leasedLife < 0 || leasedLife == life);
+        return leaseValid && (leasedIncarnation < 0 || leasedIncarnation == life);
     }
 
     /** Applies a record, opening the log if this broker is a replica and has none open. */

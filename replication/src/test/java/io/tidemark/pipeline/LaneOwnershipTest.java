@@ -36,14 +36,14 @@ class LaneOwnershipTest extends LaneFixture {
         electBehindItsBack();
         long waiting = client.produce(pid, 0, ALL, "a");
         cluster.run();
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         cluster.node(1).leaseValid = false;
         long one = client.produce(pid, -1, LEADER, "b");
         long all = client.produce(pid, -1, ALL, "c");
         cluster.run();
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(one).code());
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(all).code());
-        assertFalse(client.isAnswered(waiting));
+        assertFalse(client.isReplied(waiting));
         cluster.node(1).proxy().fence("session lost");
         cluster.run();
         assertEquals(ErrorCode.COORDINATION_LOST, client.reply(waiting).code());

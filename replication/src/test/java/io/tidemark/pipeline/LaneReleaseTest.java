@@ -32,8 +32,8 @@ class LaneReleaseTest extends LaneFixture {
         long produce = client.produce(doomed, 0, ALL, "a");
         long consume = client.consume(doomed, 0, LONG_MS);
         cluster.run();
-        assertFalse(client.isAnswered(produce));
-        assertFalse(client.isAnswered(consume));
+        assertFalse(client.isReplied(produce));
+        assertFalse(client.isReplied(consume));
         AtomicInteger released = new AtomicInteger();
 
         assertTrue(cluster.node(1).proxy().release(doomed, released::incrementAndGet));
@@ -67,7 +67,7 @@ class LaneReleaseTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(stored).code());
         assertEquals(0, cluster.node(2).log(doomed).logEndOffset());
         assertEquals(1, cluster.node(2).log(kept).logEndOffset());
-        assertFalse(client.isAnswered(lost));
+        assertFalse(client.isReplied(lost));
     }
 
     // What the lane never had, or has released before, is released at once.

@@ -66,7 +66,7 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(1, flushedOffset(2, pid));
         assertEquals(1, flushedOffset(3, pid));
         assertEquals(0, flushedOffset(1, pid));
-        assertFalse(client.isAnswered(all));
+        assertFalse(client.isReplied(all));
         assertEquals(0, cluster.node(1).gauge(pid).highWatermark());
 
         cluster.node(1).syncs = true;
@@ -86,7 +86,7 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(leader).code());
         assertTrue(cluster.node(3).log(pid).logEndOffset() > 0);
         assertEquals(0, flushedOffset(3, pid));
-        assertFalse(client.isAnswered(all));
+        assertFalse(client.isReplied(all));
         assertEquals(0, cluster.node(1).gauge(pid).highWatermark());
 
         cluster.node(3).syncs = true;
@@ -153,7 +153,7 @@ class LaneSyncTest extends LaneFixture {
         syncs(false);
         long all = client.produce(pid, 0, ALL, "a");
         cluster.run();
-        assertFalse(client.isAnswered(all));
+        assertFalse(client.isReplied(all));
         for (int id = 1; id <= 3; id++) {
             cluster.node(id).log(pid).flush();
         }
@@ -190,7 +190,7 @@ class LaneSyncTest extends LaneFixture {
         cluster.node(1).syncs = false;
         long all = client.produce(pid, 0, ALL, "a");
         cluster.run();
-        assertFalse(client.isAnswered(all));
+        assertFalse(client.isReplied(all));
         cluster.node(1).syncs = true;
         cluster.run();
         assertEquals(ErrorCode.NONE, client.reply(all).code());
@@ -210,7 +210,7 @@ class LaneSyncTest extends LaneFixture {
         cluster.run();
         assertEquals(ErrorCode.NONE, client.reply(first).code());
         assertEquals(ErrorCode.NONE, client.reply(second).code());
-        assertFalse(client.isAnswered(waits));
+        assertFalse(client.isReplied(waits));
         assertEquals(0, flushedOffset(1, copied));
     }
 
@@ -234,7 +234,7 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(9, agent.doWork());
         assertEquals(0, agent.doWork());
         // Who watches the disk sees how far it came, and that more is to come.
-        assertEquals(8, agent.answers());
+        assertEquals(8, agent.replies());
         assertTrue(agent.isAwaited());
         requests.send();
         for (int i = 0; i < 8; i++) {
@@ -280,7 +280,7 @@ class LaneSyncTest extends LaneFixture {
             if (broker == 1) {
                 assertEquals(ErrorCode.STORAGE_ERROR, client.reply(all).code());
             } else {
-                assertFalse(client.isAnswered(all));
+                assertFalse(client.isReplied(all));
                 cluster.advanceMs(LaneCluster.LAG_NS / 1_000_000 + 1000);
                 assertEquals(ErrorCode.NONE, client.reply(all).code());
                 List<Replica> isr = cluster.state(pid).isr();

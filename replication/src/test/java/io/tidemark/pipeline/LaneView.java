@@ -90,7 +90,7 @@ public final class LaneView {
     }
 
     /** The incarnation under which a partition's leader knows a broker; -1 if it knows none, or the lane leads not. */
-    public static long knownLifeOf(int broker, LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
+    public static long knownIncarnationOf(int broker, LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
         LanePartition partition = find(agent, topicIdHigh, topicIdLow, number);
         PartitionLeader leader = partition == null ? null : partition.leader;
         return leader == null ? -1 : LeaderProbe.registered(leader, broker);

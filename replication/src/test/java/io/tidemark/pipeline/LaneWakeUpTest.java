@@ -232,7 +232,7 @@ class LaneWakeUpTest {
                 () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
                 new LeaseRule(life -> true, false),
                 new LaneCounters(),
-                new LaneDoors(1)));
+                new ConnectionHandoff(1)));
     }
 
     private static AgentRunner run(LaneAgent lane) {

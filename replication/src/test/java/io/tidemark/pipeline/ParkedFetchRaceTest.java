@@ -97,7 +97,7 @@ class ParkedFetchRaceTest {
                     () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
                     new LeaseRule(life -> true, false),
                     new LaneCounters(),
-                    new LaneDoors(1)));
+                    new ConnectionHandoff(1)));
             syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
             lane.sync().wakeUp(() -> LockSupport.unpark(syncRunner.thread()));
             laneRunner = runner(lane, new LaneIdle(lane));
@@ -239,12 +239,12 @@ class ParkedFetchRaceTest {
                 } else {
                     await(
                             "an answer to each of " + asked,
-                            () -> asked.keySet().stream().allMatch(client::isAnswered));
+                            () -> asked.keySet().stream().allMatch(client::isReplied));
                     asked.forEach((id, waitMs) -> take(client.reply(id), waitMs));
                     asked.clear();
                 }
             }
-            assertTrue(left.stream().noneMatch(client::isAnswered), "answered on another connection");
+            assertTrue(left.stream().noneMatch(client::isReplied), "answered on another connection");
             return ends;
         }
 
@@ -253,7 +253,7 @@ class ParkedFetchRaceTest {
             client.connection().close();
             await("closed", () -> client.closed);
             for (long id : asked.keySet()) {
-                if (!client.isAnswered(id)) {
+                if (!client.isReplied(id)) {
                     left.add(id);
                     ends.byGoing++;
                 }
@@ -354,7 +354,7 @@ class ParkedFetchRaceTest {
 
     private static void append(Visitor writer, int leaderEpoch) {
         long id = writer.client.produce(ID, leaderEpoch, AppendStage.ACKS_LEADER, "value");
-        writer.await("appended", () -> writer.client.isAnswered(id));
+        writer.await("appended", () -> writer.client.isReplied(id));
         assertEquals(ErrorCode.NONE, writer.client.reply(id).code());
     }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a broker deletes of its logs. */
 final class RetentionLimitTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     // ST-22: a broker whose partition has no role yet deletes nothing, and then nothing that is not committed.
     @Test
@@ -35,7 +35,7 @@ final class RetentionLimitTest {
                 .retentionBytes(0)
                 .build();
         try (LogStore store = LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build())) {
             MaintenanceAgent agent = new MaintenanceAgent("maintenance", 1, store, config, SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
@@ -72,7 +72,7 @@ final class RetentionLimitTest {
                 .retentionBytes(0)
                 .build();
         try (LogStore store = LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build(),
                 disk,
                 SystemEpochClock.INSTANCE,
@@ -108,7 +108,7 @@ final class RetentionLimitTest {
         FaultyFileSystem disk = new FaultyFileSystem();
         TopicPartition orders = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(
-                folder, LogStoreConfig.defaults(), disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
+                directory, LogStoreConfig.defaults(), disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
             MaintenanceAgent agent =
                     new MaintenanceAgent("maintenance", 1, store, LogConfig.defaults(), SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
@@ -131,7 +131,7 @@ final class RetentionLimitTest {
             disk.heal();
             agent.checkpoint();
         }
-        try (LogStore store = LogStore.open(folder, LogStoreConfig.defaults())) {
+        try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertEquals(20, store.checkpointedHighWatermark(orders));
             assertTrue(store.wasCleanlyStopped());
         }

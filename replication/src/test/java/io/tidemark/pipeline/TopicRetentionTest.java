@@ -26,7 +26,7 @@ class TopicRetentionTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final AtomicLong nowNs = new AtomicLong();
 
@@ -39,7 +39,7 @@ class TopicRetentionTest {
                 .retentionAge(Duration.ofHours(1))
                 .build();
         try (LogStore store = LogStore.open(
-                folder,
+                directory,
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build(),
                 new SystemFileSystem(),
                 () -> 0,

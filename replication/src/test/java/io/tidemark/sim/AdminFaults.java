@@ -2,7 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.client.SteppedClient;
 import io.tidemark.controller.TopicCreation;
-import io.tidemark.wire.AdminAnswer;
+import io.tidemark.wire.AdminReply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Administration at random, while everything else goes on: the loaded topic is moved and configured, others are made,
  * changed, deleted and made again. Nobody waits for an answer before the next wish; what an answer says is not judged,
- * what the store and the brokers hold is ({@link AdminTruth}).
+ * what the store and the brokers hold is ({@link AdminModel}).
  */
 final class AdminFaults implements FaultFamily {
     private static final List<String> OTHER_TOPICS = List.of("side", "other");
@@ -33,13 +33,13 @@ final class AdminFaults implements FaultFamily {
     }
 
     /** Whether there is a topic that no broker has a place for, because of its name. */
-    static boolean hasRefusedTopic(SimCluster cluster) {
+    static boolean hasRejectedTopic(SimCluster cluster) {
         return cluster.oracle().admin().lives(ODD_TOPICS.get(0));
     }
 
     /** An operator deletes a topic that no broker has a place for; false if there is none. */
-    static boolean deleteRefusedTopic(SimCluster cluster) {
-        if (!hasRefusedTopic(cluster)) {
+    static boolean deleteRejectedTopic(SimCluster cluster) {
+        if (!hasRejectedTopic(cluster)) {
             return false;
         }
         var unused = cluster.clients().get(0).client().deleteTopic(ODD_TOPICS.get(0));
@@ -118,7 +118,7 @@ final class AdminFaults implements FaultFamily {
         var unused = answer.whenComplete((value, failure) -> {
             if (failure != null) {
                 cluster.world().trace().line("ADMIN refused: " + failure.getMessage());
-            } else if (value instanceof AdminAnswer reply) {
+            } else if (value instanceof AdminReply reply) {
                 cluster.world().trace().line("ADMIN " + reply.code() + " " + reply.results());
             }
         });

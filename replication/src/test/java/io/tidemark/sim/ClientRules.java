@@ -14,35 +14,35 @@ final class ClientRules implements SimClient.Listener {
         if (!record.waitsForAll || record.isLost) {
             return;
         }
-        PartitionTruth truth = oracle.truth(record.partition);
-        if (record.offset < 0 ? !truth.isCommitted(record.id) : truth.idAt(record.offset) != record.id) {
+        PartitionModel model = oracle.model(record.partition);
+        if (record.offset < 0 ? !model.isCommitted(record.id) : model.idAt(record.offset) != record.id) {
             throw new SimViolation(
                     "I-18",
-                    "acknowledged but not committed: " + record + ", committedEnd=" + truth.committedEnd()
-                            + ", committed there=" + truth.idAt(record.offset));
+                    "acknowledged but not committed: " + record + ", committedEnd=" + model.committedEnd()
+                            + ", committed there=" + model.idAt(record.offset));
         }
-        if (truth.leadersSeen() > 1 && acksAfterChange++ == 0) {
+        if (model.leadersSeen() > 1 && acksAfterChange++ == 0) {
             oracle.sometimes().reached("ack after a leader change");
         }
     }
 
     @Override
     public void onRead(SimClient client, int partition, long offset, long id) {
-        PartitionTruth truth = oracle.truth(partition);
-        if (truth.wasLost(offset, id) && truth.idAt(offset) != id) {
+        PartitionModel model = oracle.model(partition);
+        if (model.wasLost(offset, id) && model.idAt(offset) != id) {
             // It had been fetched before it was given up; the next fetch must say so.
             return;
         }
-        if (offset >= truth.committedEnd()) {
+        if (offset >= model.committedEnd()) {
             throw new SimViolation(
                     "I-10",
                     "a consumer read at or above the high watermark: partition=" + partition + ", offset=" + offset
-                            + ", committedEnd=" + truth.committedEnd());
+                            + ", committedEnd=" + model.committedEnd());
         }
-        if (truth.idAt(offset) != id) {
+        if (model.idAt(offset) != id) {
             throw new SimViolation(
                     "I-11",
-                    "a consumer read " + id + " where " + truth.idAt(offset) + " is committed: partition=" + partition
+                    "a consumer read " + id + " where " + model.idAt(offset) + " is committed: partition=" + partition
                             + ", offset=" + offset);
         }
     }

@@ -29,27 +29,27 @@ final class CommitRules {
      * Its log failed. What it committed within the step in which that happened is committed all the same, also when it
      * came to lead in the same step: seed 2149733, whose next process began with the high watermark of that step.
      */
-    void judgeFailed(PartitionTruth truth, Mirror mirror, ReplicaView view) {
-        SeenRecord record = truth.record;
+    void checkFailed(PartitionModel model, Mirror mirror, ReplicaView view) {
+        SeenRecord record = model.record;
         boolean cameToLead = record != null
                 && record.leaderEpoch() == view.leaderEpoch()
                 && record.leader().equals(new SeenRecord.Member(mirror.broker, view.incarnation()));
         if ((mirror.role.equals("LEADER") || cameToLead) && mirror.log == view.log()) {
-            logs.append(truth, mirror, view);
-            if (view.highWatermark() > truth.committedEnd()) {
+            logs.append(model, mirror, view);
+            if (view.highWatermark() > model.committedEnd()) {
                 int epoch = cameToLead ? view.leaderEpoch() : mirror.epoch;
-                justify(truth, epoch, mirror, view);
-                truth.commit(mirror, view.highWatermark(), epoch);
-                oracle.checkCandidates(truth);
+                justify(model, epoch, mirror, view);
+                model.commit(mirror, view.highWatermark(), epoch);
+                oracle.checkCandidates(model);
             }
         } else {
-            logs.appendBeforeFailure(truth, mirror, view);
+            logs.appendBeforeFailure(model, mirror, view);
         }
-        mirror.damage(view.log());
+        mirror.corruption(view.log());
         mirror.role = "NONE";
     }
 
-    void judge(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    void judge(PartitionModel model, Mirror mirror, ReplicaView view) {
         long highWatermark = view.highWatermark();
         if (highWatermark < view.logStartOffset() || highWatermark > view.logEndOffset()) {
             throw new SimViolation("I-08", "the high watermark lies outside the log: " + mirror.text(view));
@@ -58,13 +58,13 @@ final class CommitRules {
         boolean leads = view.role().equals("LEADER");
         boolean entered = view.leaderEpoch() != mirror.epoch || !view.role().equals(mirror.role);
         if (leads && entered) {
-            truth.leads(view.leaderEpoch(), mirror.process(view));
-            truth.begin(view.leaderEpoch(), view.epochStartOffset());
-            if (truth.awaitsLoss()) {
-                lose(truth, mirror, view);
+            model.leads(view.leaderEpoch(), mirror.process(view));
+            model.begin(view.leaderEpoch(), view.epochStartOffset());
+            if (model.awaitsLoss()) {
+                lose(model, mirror, view);
             }
-            truth.compare(mirror, truth.committedUpTo(view.leaderEpoch()), "I-01");
-            trace("broker " + mirror.broker + " leads " + truth.partition + ": " + mirror.text(view));
+            model.compare(mirror, model.committedUpTo(view.leaderEpoch()), "I-01");
+            trace("broker " + mirror.broker + " leads " + model.partition + ": " + mirror.text(view));
         }
         if (leads && !entered && highWatermark < mirror.highWatermark) {
             throw new SimViolation(
@@ -72,30 +72,30 @@ final class CommitRules {
                     "a leader's high watermark went back from " + mirror.highWatermark + ": " + mirror.text(view));
         }
         // A leader that stood still, and does not know that it was replaced with a loss, goes on showing what is lost.
-        boolean leadsNow = leads && !truth.isBeforeLoss(view.leaderEpoch());
-        mirror.outdated = mirror.outdated && !leadsNow && !truth.agrees(mirror, highWatermark);
-        if (highWatermark > truth.committedEnd() && !mirror.outdated) {
+        boolean leadsNow = leads && !model.isBeforeLoss(view.leaderEpoch());
+        mirror.outdated = mirror.outdated && !leadsNow && !model.agrees(mirror, highWatermark);
+        if (highWatermark > model.committedEnd() && !mirror.outdated) {
             // It may have been the leader at the beginning of the step, and have lost its role within it; or it became
             // the leader in this step and gave up in it too (seed 83001127).
             boolean hasLed = leads || mirror.role.equals("LEADER");
-            SeenRecord elected = hasLed ? null : truth.electing(mirror.broker);
+            SeenRecord elected = hasLed ? null : model.electing(mirror.broker);
             if (!hasLed && (elected == null || !view.role().equals("NONE"))) {
                 throw new SimViolation(
                         "I-08",
-                        "a follower's high watermark is above every leader's: committedEnd=" + truth.committedEnd()
+                        "a follower's high watermark is above every leader's: committedEnd=" + model.committedEnd()
                                 + ", " + mirror.text(view));
             }
             int epoch = elected != null ? elected.leaderEpoch() : leads ? view.leaderEpoch() : mirror.epoch;
-            justify(truth, epoch, mirror, view);
-            truth.commit(mirror, highWatermark, epoch);
-            oracle.checkCandidates(truth);
+            justify(model, epoch, mirror, view);
+            model.commit(mirror, highWatermark, epoch);
+            oracle.checkCandidates(model);
         }
         if (!mirror.outdated) {
-            truth.compare(mirror, highWatermark, "I-11");
+            model.compare(mirror, highWatermark, "I-11");
         }
-        SeenRecord record = truth.record;
+        SeenRecord record = model.record;
         if (leads && record != null && record.leaderEpoch() == view.leaderEpoch()) {
-            long before = truth.show(view.endForClients());
+            long before = model.show(view.endForClients());
             if (before >= 0) {
                 throw new SimViolation(
                         "I-13", "the end shown to clients went back from " + before + ": " + mirror.text(view));
@@ -122,16 +122,16 @@ final class CommitRules {
     }
 
     /** Nobody was left who had everything. What the new leader lacks is lost, and whoever has read it must be told. */
-    private void lose(PartitionTruth truth, Mirror leader, ReplicaView view) {
-        long before = truth.committedEnd();
-        long from = truth.lose(leader, view.leaderEpoch());
-        trace("partition " + truth.partition + " has lost what was committed from " + from + " to " + before);
+    private void lose(PartitionModel model, Mirror leader, ReplicaView view) {
+        long before = model.committedEnd();
+        long from = model.lose(leader, view.leaderEpoch());
+        trace("partition " + model.partition + " has lost what was committed from " + from + " to " + before);
         for (SimBroker broker : cluster.brokers()) {
-            Mirror mirror = oracle.mirror(broker.id, truth.partition);
+            Mirror mirror = oracle.mirror(broker.id, model.partition);
             mirror.verifiedEnd = Math.min(mirror.verifiedEnd, from);
             mirror.outdated |= mirror != leader && from < before;
         }
-        cluster.allClients().forEach(client -> client.onLost(truth.partition, from));
+        cluster.allClients().forEach(client -> client.onLost(model.partition, from));
         if (from < before) {
             oracle.sometimes().reached("committed records lost, as the record says");
         }
@@ -142,12 +142,12 @@ final class CommitRules {
      * whose in-sync replicas have everything. So must those of the epoch's newest record, which it may not know to be
      * stored yet: who joins counts from the moment at which it is proposed.
      */
-    private void justify(PartitionTruth truth, int epoch, Mirror mirror, ReplicaView view) {
+    private void justify(PartitionModel model, int epoch, Mirror mirror, ReplicaView view) {
         int from = mirror.epoch == epoch ? mirror.partitionEpoch : 0;
         int to = view.leaderEpoch() == epoch ? view.partitionEpoch() : Integer.MAX_VALUE;
-        SeenRecord newest = truth.newest(epoch);
+        SeenRecord newest = model.newest(epoch);
         String why = "there is no record of this epoch";
-        for (SeenRecord known : truth.records(epoch, from, to)) {
+        for (SeenRecord known : model.records(epoch, from, to)) {
             Set<SeenRecord.Member> members = new LinkedHashSet<>(known.isr());
             members.addAll(newest == null ? List.of() : newest.isr());
             why = whyNot(known, members, view);
@@ -172,7 +172,7 @@ final class CommitRules {
         }
         for (SeenRecord.Member member : members) {
             Mirror other = oracle.mirror(member.broker(), view.partition());
-            SeenBroker life = oracle.lastLife(member.broker());
+            SeenBroker life = oracle.lastIncarnation(member.broker());
             if (life == null || life.incarnation() != member.incarnation() || other.damaged) {
                 continue;
             }

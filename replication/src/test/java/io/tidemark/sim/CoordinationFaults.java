@@ -22,7 +22,7 @@ final class CoordinationFaults implements FaultFamily {
     }
 
     private static @Nullable Coordination clientOf(SimBroker broker) {
-        SimBroker.Life life = broker.life();
+        SimBroker.BrokerProcess life = broker.life();
         return life == null || life.isPaused() ? null : life.coordination.inner();
     }
 
@@ -57,11 +57,11 @@ final class CoordinationFaults implements FaultFamily {
                 nemesis.reached("coordination request lost");
             }
             case LOSE_WRITE_ANSWER -> {
-                SimBroker.Life life = broker.life();
+                SimBroker.BrokerProcess life = broker.life();
                 if (life == null) {
                     return false;
                 }
-                life.coordination.loseAnswers(nth);
+                life.coordination.loseReplies(nth);
                 nemesis.reached("answer to a write lost");
             }
             case LOSE_ANSWER -> {
@@ -93,7 +93,7 @@ final class CoordinationFaults implements FaultFamily {
     }
 
     private void lose(SimBroker broker, long forNs, boolean notices) {
-        SimBroker.Life life = broker.life();
+        SimBroker.BrokerProcess life = broker.life();
         Coordination client = clientOf(broker);
         if (life == null || client == null) {
             return;

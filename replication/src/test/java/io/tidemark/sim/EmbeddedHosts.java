@@ -37,7 +37,7 @@ final class EmbeddedHosts {
     }
 
     void onStarted(SimBroker broker) {
-        SimBroker.Life host = broker.life();
+        SimBroker.BrokerProcess host = broker.life();
         if (!enabled || host == null || broker.id > HOSTS) {
             return;
         }
@@ -55,7 +55,7 @@ final class EmbeddedHosts {
         client.work();
     }
 
-    private TransportFactory transports(SimProcess client, SimBroker broker, SimBroker.Life host) {
+    private TransportFactory transports(SimProcess client, SimBroker broker, SimBroker.BrokerProcess host) {
         List<HostLane> lanes = host.broker.lanes().stream()
                 .map(lane -> new HostLane(lane.proxy(), host))
                 .toList();
@@ -72,7 +72,7 @@ final class EmbeddedHosts {
     }
 
     /** A lane that delivers nothing after its process has crashed. */
-    private record HostLane(LocalLane lane, SimBroker.Life host) implements LocalLane {
+    private record HostLane(LocalLane lane, SimBroker.BrokerProcess host) implements LocalLane {
         @Override
         public boolean offer(LocalMessage request) {
             boolean hasBatch = request.frame().payloadLength() > 0;

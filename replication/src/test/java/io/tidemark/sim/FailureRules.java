@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * the next start of the broker would hide. A log that has failed takes nothing more (D-05).
  */
 final class FailureRules {
-    /** It takes a full disk at a truncation, which seeds hardly ever draw: a story of SimDiskStoryTest reaches it. */
+    /** It takes a full disk at a truncation, which seeds hardly ever draw: a story of SimDiskScenarioTest reaches it. */
     static final String WORKING_LOG_GIVEN_UP = "log given up that works";
 
     private final SimCluster cluster;
@@ -44,7 +44,7 @@ final class FailureRules {
 
     /** Looks at a process after a step. */
     void judge(SimBroker broker) {
-        SimBroker.Life life = broker.life();
+        SimBroker.BrokerProcess life = broker.life();
         if (life == null || broker.disk().hasCrashed()) {
             return;
         }
@@ -60,7 +60,7 @@ final class FailureRules {
             LaneView.forEachFailed(lane, (partition, log) -> {
                 Long end = failed.putIfAbsent(log, log.logEndOffset());
                 if (end == null && !hasRotted(broker, partition)) {
-                    judgeLog(broker, partition, log, failures);
+                    checkLog(broker, partition, log, failures);
                 } else if (end != null && log.logEndOffset() > end) {
                     throw new SimViolation(
                             "D-05",
@@ -82,7 +82,7 @@ final class FailureRules {
      * A log that works is given up too, when it cannot be read or, on a full disk, truncated: then a call of its disk
      * has failed in this very step, for a file that it needs.
      */
-    private void judgeLog(SimBroker broker, PartitionId partition, Log log, List<Path> failures) {
+    private void checkLog(SimBroker broker, PartitionId partition, Log log, List<Path> failures) {
         Throwable cause = causeOf(log);
         if (cause != null || failures.stream().noneMatch(file -> broker.isNeededBy(log, file))) {
             require(broker, "the log of " + partition + " was given up, failed calls=" + failures, cause);
@@ -106,7 +106,7 @@ final class FailureRules {
     }
 
     /** A broker did not start, or did not stop in good order. */
-    void onRefused(SimBroker broker, String what, Throwable thrown) {
+    void onRejected(SimBroker broker, String what, Throwable thrown) {
         cluster.world().trace().line("broker " + broker.id + " " + what + ": " + thrown.getMessage());
         if (!broker.disk().hasCrashed()) {
             require(broker, "it " + what, thrown);

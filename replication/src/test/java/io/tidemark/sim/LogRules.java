@@ -68,31 +68,31 @@ final class LogRules {
         return null;
     }
 
-    void synchronize(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    void synchronize(PartitionModel model, Mirror mirror, ReplicaView view) {
         long truncations = LogProbe.truncations(view.log());
         if (mirror.log != view.log() || truncations != mirror.truncations) {
             mirror.stored.forget();
         }
         if (mirror.log != view.log()) {
-            reopen(truth, mirror, view);
+            reopen(model, mirror, view);
         } else if (view.logEndOffset() < mirror.end()
                 || view.logStartOffset() < mirror.start
                 || (truncations != mirror.truncations && !mirror.isTailOf(view))) {
-            truncate(truth, mirror, view);
+            truncate(model, mirror, view);
         }
-        retain(truth, mirror, view);
+        retain(model, mirror, view);
         mirror.truncations = truncations;
         mirror.flushed = view.log().flushedOffset();
-        append(truth, mirror, view);
+        append(model, mirror, view);
     }
 
     /** The beginning of a log may go when it is committed, and not before (D-10). */
-    private void retain(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    private void retain(PartitionModel model, Mirror mirror, ReplicaView view) {
         if (view.logStartOffset() > mirror.start) {
-            if (view.logStartOffset() > truth.committedEnd()) {
+            if (view.logStartOffset() > model.committedEnd()) {
                 throw new SimViolation(
                         "D-10",
-                        "deleted what is not committed: committedEnd=" + truth.committedEnd() + ", "
+                        "deleted what is not committed: committedEnd=" + model.committedEnd() + ", "
                                 + mirror.text(view));
             }
             mirror.deleteBelow(view.logStartOffset());
@@ -101,20 +101,20 @@ final class LogRules {
     }
 
     /** A follower may have told its leader of batches that it appended in the step in which its log failed. */
-    void appendBeforeFailure(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    void appendBeforeFailure(PartitionModel model, Mirror mirror, ReplicaView view) {
         if (mirror.log == view.log() && LogProbe.truncations(view.log()) == mirror.truncations && !mirror.damaged) {
-            append(truth, mirror, view);
+            append(model, mirror, view);
         }
     }
 
-    void append(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    void append(PartitionModel model, Mirror mirror, ReplicaView view) {
         if (view.logEndOffset() > mirror.end()) {
             boolean leads = view.role().equals("LEADER");
             for (SeenBatch batch : mirror.stored.readNew(mirror.end(), view.logEndOffset())) {
-                truth.link(mirror, batch);
+                model.link(mirror, batch);
                 if (leads && mirror.role.equals("LEADER") && batch.epoch() == view.leaderEpoch()) {
-                    truth.leads(batch.epoch(), mirror.process(view));
-                    checkLease(truth, mirror, view, batch);
+                    model.leads(batch.epoch(), mirror.process(view));
+                    checkLease(model, mirror, view, batch);
                 }
             }
         }
@@ -124,8 +124,8 @@ final class LogRules {
      * A leader whose session is over takes nothing once another one may lead (K-01). Not where the service ended
      * sessions before their time: nobody can know that.
      */
-    private void checkLease(PartitionTruth truth, Mirror mirror, ReplicaView view, SeenBatch batch) {
-        SeenRecord record = truth.record;
+    private void checkLease(PartitionModel model, Mirror mirror, ReplicaView view, SeenBatch batch) {
+        SeenRecord record = model.record;
         boolean isDeposed = record != null && record.leaderEpoch() > view.leaderEpoch();
         // Who goes on without a session may take what no acknowledgement will follow; the history tells if one did.
         if (isDeposed
@@ -135,7 +135,7 @@ final class LogRules {
             throw new SimViolation(
                     "K-01",
                     "a leader without a session took a record after the next was elected: partition="
-                            + truth.partition + ", leaderEpoch=" + view.leaderEpoch() + ", incarnation="
+                            + model.partition + ", leaderEpoch=" + view.leaderEpoch() + ", incarnation="
                             + view.incarnation() + ", batch=" + batch + ", record=" + record);
         }
     }
@@ -146,8 +146,8 @@ final class LogRules {
     }
 
     /** A process opened its log: what was there when the last one ended must be there, unless it may be lost. */
-    private void reopen(PartitionTruth truth, Mirror mirror, ReplicaView view) {
-        retain(truth, mirror, view);
+    private void reopen(PartitionModel model, Mirror mirror, ReplicaView view) {
+        retain(model, mirror, view);
         boolean isRotten = mirror.rotten != null;
         List<SeenBatch> found = mirror.withoutRot(mirror.stored.read(view.logStartOffset(), view.logEndOffset()));
         List<SeenBatch> before = new ArrayList<>(mirror.batches);
@@ -158,7 +158,7 @@ final class LogRules {
                     throw new SimViolation(
                             "D-01",
                             "broker " + mirror.broker + " lost a batch by the end of its process:"
-                                    + " partition=" + truth.partition + ", lost=" + before.get(i) + ", logEnd="
+                                    + " partition=" + model.partition + ", lost=" + before.get(i) + ", logEnd="
                                     + view.logEndOffset());
                 }
             }
@@ -171,7 +171,7 @@ final class LogRules {
                 throw new SimViolation(
                         "D-11",
                         "something came back that was not there when the process ended: broker=" + mirror.broker
-                                + ", partition=" + truth.partition + ", found=" + batch + ", before="
+                                + ", partition=" + model.partition + ", found=" + batch + ", before="
                                 + (i < before.size() ? before.get(i) : "none"));
             }
         }
@@ -184,7 +184,7 @@ final class LogRules {
                         "D-01",
                         "a failure of the power, the disk or the process took what was forced: broker=" + mirror.broker
                                 + ", partition="
-                                + truth.partition + ", lost=" + forced + ", flushed=" + mirror.flushed + ", found="
+                                + model.partition + ", lost=" + forced + ", flushed=" + mirror.flushed + ", found="
                                 + (i < found.size() ? found.get(i) : "none") + ", logStart="
                                 + view.logStartOffset() + ", logEnd=" + view.logEndOffset() + ", start="
                                 + mirror.start + ", end=" + mirror.end());
@@ -201,20 +201,20 @@ final class LogRules {
         mirror.damaged = false;
         mirror.threatened = false;
         // A log that is opened late, when a move was cancelled already, may be deleted at any time from now on.
-        mirror.released = truth.record != null && !truth.record.isHolder(mirror.broker);
+        mirror.released = model.record != null && !model.record.isHolder(mirror.broker);
         mirror.role = "NONE";
         mirror.epoch = -1;
         mirror.highWatermark = 0;
-        found.forEach(batch -> truth.link(mirror, batch));
+        found.forEach(batch -> model.link(mirror, batch));
     }
 
-    private void truncate(PartitionTruth truth, Mirror mirror, ReplicaView view) {
+    private void truncate(PartitionModel model, Mirror mirror, ReplicaView view) {
         boolean keepsLeading =
                 mirror.role.equals("LEADER") && view.role().equals("LEADER") && mirror.epoch == view.leaderEpoch();
         if (keepsLeading) {
             throw new SimViolation(
                     "I-09",
-                    "a leader truncated: partition=" + truth.partition + ", broker=" + mirror.broker + ", from="
+                    "a leader truncated: partition=" + model.partition + ", broker=" + mirror.broker + ", from="
                             + mirror.end() + ", to=" + view.logEndOffset());
         }
         oracle.sometimes().reached("truncation");
@@ -222,12 +222,12 @@ final class LogRules {
         int epochs = 0;
         while (!mirror.batches.isEmpty() && !mirror.isTailOf(view)) {
             SeenBatch removed = mirror.removeLast();
-            if (truth.isCommitted(removed)) {
+            if (model.isCommitted(removed)) {
                 throw new SimViolation(
                         "I-09",
-                        "a committed batch was truncated: partition=" + truth.partition
+                        "a committed batch was truncated: partition=" + model.partition
                                 + ", broker=" + mirror.broker + ", batch=" + removed + ", committedEnd="
-                                + truth.committedEnd() + ", now=" + mirror.text(view) + ", there="
+                                + model.committedEnd() + ", now=" + mirror.text(view) + ", there="
                                 + mirror.stored.find(
                                         Math.min(removed.base(), view.logEndOffset()),
                                         Math.min(removed.next(), view.logEndOffset())));

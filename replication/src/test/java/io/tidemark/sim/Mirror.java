@@ -64,7 +64,7 @@ final class Mirror {
     }
 
     /** Its log failed; gives up what a truncation had begun to take. */
-    void damage(Log failed) {
+    void corruption(Log failed) {
         damaged = true;
         flushed = Math.min(flushed, failed.flushedOffset());
     }

@@ -14,7 +14,7 @@ import java.util.Set;
  * @param seeds within which that must happen
  * @param firstSeed the first of them
  * @param plan kinds of faults that the runs are drawn from, with blanks between them; empty for any
- * @param story the one story that finds it, instead of seeds; empty for seeds
+ * @param scenario the one story that finds it, instead of seeds; empty for seeds
  */
 record Mutant(
         String name,
@@ -24,7 +24,7 @@ record Mutant(
         int seeds,
         long firstSeed,
         String plan,
-        String story) {
+        String scenario) {
     /** Words and what stands there instead. */
     record Change(String words, String instead) {}
 

@@ -151,7 +151,7 @@ final class MutantLoader extends ClassLoader {
     }
 
     /** Tells a story with the mutant; gives the invariant that was broken, or an empty text. */
-    String story(String name) {
+    String scenario(String name) {
         try {
             return (String) entry().getMethod("story", String.class).invoke(null, name);
         } catch (ReflectiveOperationException failed) {

@@ -20,15 +20,15 @@ record MutantReport(Mutant mutant, int seeds, @Nullable String invariant, long s
         MutantLoader loader = MutantLoader.of(mutant);
         for (int i = 0; i < mutant.seeds(); i++) {
             long seed = firstSeed + i;
-            boolean isStory = !mutant.story().isEmpty();
-            String broken = isStory ? loader.story(mutant.story()) : loader.run(seed, mutant.plan());
+            boolean isScenario = !mutant.scenario().isEmpty();
+            String broken = isScenario ? loader.scenario(mutant.scenario()) : loader.run(seed, mutant.plan());
             if (mutant.invariants().contains(broken)) {
-                String unchanged = isStory ? MutantRun.story(mutant.story()) : MutantRun.run(seed, mutant.plan());
+                String unchanged = isScenario ? MutantRun.scenario(mutant.scenario()) : MutantRun.run(seed, mutant.plan());
                 if (!unchanged.isEmpty()) {
                     throw new SimViolation(
                             unchanged,
                             "the unchanged code does not pass either: seed=" + seed + ", faults=" + mutant.plan()
-                                    + ", story=" + mutant.story() + ", mutant=" + mutant.name());
+                                    + ", story=" + mutant.scenario() + ", mutant=" + mutant.name());
                 }
                 return new MutantReport(mutant, i + 1, broken, seed);
             }
@@ -49,7 +49,7 @@ record MutantReport(Mutant mutant, int seeds, @Nullable String invariant, long s
         return isKilled()
                 ? String.format(
                         "killed by %s with %d seeds (%s): %s",
-                        invariant, seeds, mutant.story().isEmpty() ? "seed " + seed : mutant.story(), mutant.name())
+                        invariant, seeds, mutant.scenario().isEmpty() ? "seed " + seed : mutant.scenario(), mutant.name())
                 : String.format("NOT killed with %d seeds: %s", seeds, mutant.name());
     }
 }

@@ -8,18 +8,18 @@ import java.util.List;
 public final class MutantRun {
     /** The tests whose stories judge mutants. */
     private static final List<Class<?>> TELLERS = List.of(
-            SimElectionStoryTest.class,
-            SimIsrStoryTest.class,
-            SimEpochStoryTest.class,
-            SimClientStoryTest.class,
-            SimPowerStoryTest.class,
-            SimDiskStoryTest.class,
-            SimCaseStoryTest.class,
-            SimOutageStoryTest.class,
-            SimControlStoryTest.class,
-            SimDamageStoryTest.class,
-            SimRestoreStoryTest.class,
-            SimStallStoryTest.class);
+            SimElectionScenarioTest.class,
+            SimIsrScenarioTest.class,
+            SimEpochScenarioTest.class,
+            SimClientScenarioTest.class,
+            SimPowerScenarioTest.class,
+            SimDiskScenarioTest.class,
+            SimCaseScenarioTest.class,
+            SimOutageScenarioTest.class,
+            SimControlScenarioTest.class,
+            SimCorruptionScenarioTest.class,
+            SimRestoreScenarioTest.class,
+            SimStallScenarioTest.class);
 
     private MutantRun() {}
 
@@ -30,7 +30,7 @@ public final class MutantRun {
      * @return the invariant that was broken, or an empty text; the exception itself if it is none that names one, which
      *     finds no mutant
      */
-    public static String story(String name) {
+    public static String scenario(String name) {
         try {
             Class<?> teller = teller(name);
             teller.getDeclaredMethod(name)

@@ -47,9 +47,9 @@ final class Mutants {
         String type = nextField("type");
         Set<String> invariants = Set.of(nextField("invariants").split(" ", -1));
         next();
-        String story = optional("story");
-        int seeds = story.isEmpty() ? Integer.parseInt(optional("seeds")) : 1;
-        long firstSeed = story.isEmpty() ? Long.parseLong(optional("from")) : 1;
+        String scenario = optional("story");
+        int seeds = scenario.isEmpty() ? Integer.parseInt(optional("seeds")) : 1;
+        long firstSeed = scenario.isEmpty() ? Long.parseLong(optional("from")) : 1;
         String plan = optional("faults");
         List<Mutant.Change> changes = new ArrayList<>();
         while (line.equals("words")) {
@@ -59,7 +59,7 @@ final class Mutants {
         if (!line.isBlank()) {
             throw new IllegalStateException("a mutant of " + FILE + " must end with an empty line: " + line);
         }
-        return new Mutant(name, type, changes, invariants, seeds, firstSeed, plan, story);
+        return new Mutant(name, type, changes, invariants, seeds, firstSeed, plan, scenario);
     }
 
     /** The field if this line has it, then the next line; else nothing. */

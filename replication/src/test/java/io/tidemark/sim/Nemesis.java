@@ -22,7 +22,7 @@ final class Nemesis {
         this.seed = seed;
         this.processes = new ProcessFaults(cluster, this);
         families.put(Fault.Family.PROCESS, processes);
-        families.put(Fault.Family.FOLDER, new FolderFaults(cluster, this, processes));
+        families.put(Fault.Family.FOLDER, new DirectoryFaults(cluster, this, processes));
         families.put(Fault.Family.NETWORK, new NetworkFaults(cluster, this));
         families.put(Fault.Family.DISK, new DiskFaults(cluster, this));
         families.put(Fault.Family.COORDINATION, new CoordinationFaults(cluster, this));
@@ -71,15 +71,15 @@ final class Nemesis {
 
     /** Whether every partition keeps a member of its ISR that has lost nothing, if this broker loses something. */
     boolean leavesIntactMember(SimBroker broker) {
-        for (PartitionTruth truth : cluster.oracle().truths().values()) {
-            SeenRecord record = truth.record;
+        for (PartitionModel model : cluster.oracle().models().values()) {
+            SeenRecord record = model.record;
             if (record == null) {
                 return false;
             }
             boolean kept = false;
             for (SeenRecord.Member member : record.isr()) {
-                Mirror mirror = cluster.oracle().mirror(member.broker(), truth.partition);
-                SeenBroker life = cluster.oracle().lastLife(member.broker());
+                Mirror mirror = cluster.oracle().mirror(member.broker(), model.partition);
+                SeenBroker life = cluster.oracle().lastIncarnation(member.broker());
                 boolean electable = life != null && member.incarnation() >= life.keptSince(record);
                 boolean hasAll = !mirror.threatened
                         && !mirror.damaged
@@ -117,11 +117,11 @@ final class Nemesis {
             broker.machine.slowness = 1;
             broker.machine.rateClock(1, cluster.world().scheduler().nowNs());
             DiskFaults.heal(broker.disk());
-            SimBroker.Life life = broker.life();
+            SimBroker.BrokerProcess life = broker.life();
             boolean stuck = cluster.oracle().failures().gaveUp().containsKey(broker.id)
                     || broker.hasGivenUp()
                     || broker.isClosing();
-            if (life != null && (stuck || cluster.oracle().isDamaged(broker))) {
+            if (life != null && (stuck || cluster.oracle().isCorrupt(broker))) {
                 processes.kill(broker);
                 life = null;
             }

@@ -49,8 +49,8 @@ final class NetworkFaults implements FaultFamily {
                 nemesis.reached("several paths cut again and again");
             }
             case DAMAGE -> {
-                network.damage(a, b, 1 + fault.number() % 5);
-                cluster.clients().forEach(client -> network.damage(client.machine.host, a, fault.number() % 3));
+                network.corruption(a, b, 1 + fault.number() % 5);
+                cluster.clients().forEach(client -> network.corruption(client.machine.host, a, fault.number() % 3));
                 nemesis.reached("batch damaged on its way");
             }
             case RESET -> {

@@ -26,8 +26,8 @@ final class OneCrash {
      * @return how long it took until all partitions had taken records, {@link #NOT_MEASURED} if nothing was done
      */
     static long judge(SimCluster cluster) {
-        boolean mayGoOn = cluster.oracle().truths().values().stream()
-                .map(truth -> truth.record)
+        boolean mayGoOn = cluster.oracle().models().values().stream()
+                .map(model -> model.record)
                 .allMatch(record ->
                         record != null && record.minIsr() < record.assignment().size());
         return mayGoOn ? new OneCrash(cluster).run() : NOT_MEASURED;
@@ -59,7 +59,7 @@ final class OneCrash {
     /** Whether each partition has acknowledged a record; what was given up is sent anew, as users do. */
     private boolean isAllTaken() {
         boolean all = true;
-        for (int partition : cluster.oracle().truths().keySet()) {
+        for (int partition : cluster.oracle().models().keySet()) {
             History.Sent last = sent.get(partition);
             if (last == null || (last.outcome != History.Outcome.PENDING && last.outcome != History.Outcome.OK)) {
                 last = cluster.clients().get(0).sendTo(partition);

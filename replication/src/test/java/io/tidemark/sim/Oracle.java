@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Oracle implements SimBroker.Listener {
     private final SimCluster cluster;
-    private final Map<Integer, PartitionTruth> truths = new TreeMap<>();
+    private final Map<Integer, PartitionModel> models = new TreeMap<>();
     private final Map<Integer, Map<Integer, Mirror>> mirrors = new TreeMap<>();
     /** Last registration of each broker, also when it is gone. */
     private final Map<Integer, SeenBroker> known = new TreeMap<>();
@@ -35,7 +35,7 @@ final class Oracle implements SimBroker.Listener {
     private final Map<Integer, SeenBroker> registered = new TreeMap<>();
     private final Set<Integer> struck = new TreeSet<>();
     private final Sometimes sometimes = new Sometimes();
-    private final AdminTruth admin = new AdminTruth(sometimes);
+    private final AdminModel admin = new AdminModel(sometimes);
     private final LogRules logs;
     private final CommitRules commits;
     private final ClientRules clients;
@@ -86,7 +86,7 @@ final class Oracle implements SimBroker.Listener {
         return sometimes;
     }
 
-    AdminTruth admin() {
+    AdminModel admin() {
         return admin;
     }
 
@@ -107,12 +107,12 @@ final class Oracle implements SimBroker.Listener {
         return controllerEpoch;
     }
 
-    Map<Integer, PartitionTruth> truths() {
-        return truths;
+    Map<Integer, PartitionModel> models() {
+        return models;
     }
 
-    PartitionTruth truth(int partition) {
-        return truths.computeIfAbsent(partition, key -> new PartitionTruth(key, cluster.history()));
+    PartitionModel model(int partition) {
+        return models.computeIfAbsent(partition, key -> new PartitionModel(key, cluster.history()));
     }
 
     Mirror mirror(int broker, int partition) {
@@ -163,12 +163,12 @@ final class Oracle implements SimBroker.Listener {
 
     /** The last registration of a broker, also if it is gone. */
     @Nullable
-    SeenBroker lastLife(int broker) {
+    SeenBroker lastIncarnation(int broker) {
         return known.get(broker);
     }
 
     /** Whether a fault was given to a broker's disk since it started, or one of its logs takes nothing more. */
-    boolean isDamaged(SimBroker broker) {
+    boolean isCorrupt(SimBroker broker) {
         return struck.contains(broker.id)
                 || mirrors(broker.id).stream().anyMatch(mirror -> mirror.threatened || mirror.damaged)
                 || broker.replicas().stream().anyMatch(view -> view.log().isFailed());
@@ -223,7 +223,7 @@ final class Oracle implements SimBroker.Listener {
             admin.put(path, entry.valueText(), registered, !isLoaded);
             if (isLoaded && path.endsWith("/state")) {
                 String[] parts = path.split("/", -1);
-                onRecord(truth(Integer.parseInt(parts[parts.length - 2])), SeenRecord.parse(entry.valueText()));
+                onRecord(model(Integer.parseInt(parts[parts.length - 2])), SeenRecord.parse(entry.valueText()));
             }
         } else if (path.equals("/controller")) {
             controller = (int) Json.number(Json.object(entry.valueText()), "broker");
@@ -250,13 +250,13 @@ final class Oracle implements SimBroker.Listener {
         }
     }
 
-    private void onRecord(PartitionTruth truth, SeenRecord next) {
-        SeenRecord before = truth.store(next);
+    private void onRecord(PartitionModel model, SeenRecord next) {
+        SeenRecord before = model.store(next);
         if (before == null || !isBalance(before, next)) {
             recordWrites++;
         }
-        trace("partition " + truth.partition + ": " + next);
-        RecordRules.checkShape(truth.partition, next);
+        trace("partition " + model.partition + ": " + next);
+        RecordRules.checkShape(model.partition, next);
         if (next.isr().size() < next.minIsr()) {
             sometimes.reached("ISR below its minimum");
         }
@@ -266,29 +266,29 @@ final class Oracle implements SimBroker.Listener {
         if (before != null) {
             boolean isLoss = next.isLossy() && next.leaderEpoch() > before.leaderEpoch();
             RecordRules.checkStep(
-                    truth.partition, before, next, isLoss ? intact(truth.partition) : registered, sometimes);
+                    model.partition, before, next, isLoss ? intact(model.partition) : registered, sometimes);
             for (SimBroker broker : cluster.brokers()) {
-                mirror(broker.id, truth.partition).released |= before.isHolder(broker.id) && !next.isHolder(broker.id);
+                mirror(broker.id, model.partition).released |= before.isHolder(broker.id) && !next.isHolder(broker.id);
             }
             if (!before.leader().equals(next.leader())) {
                 leaderChanges++;
                 if (next.controllerEpoch() != controllerEpoch) {
                     throw new SimViolation(
                             "C-01",
-                            "a controller elected in a term that is not the present one: partition=" + truth.partition
+                            "a controller elected in a term that is not the present one: partition=" + model.partition
                                     + ", present=" + controllerEpoch + ", before=[" + before + "], next=[" + next
                                     + "]");
                 }
-                checkDeposed(truth, before, next);
+                checkDeposed(model, before, next);
             }
             for (SeenRecord.Member member : next.isr()) {
                 if (!before.isr().contains(member) && !member.equals(next.leader())) {
-                    Mirror leader = mirror(next.leader().broker(), truth.partition);
-                    truth.checkJoin(next, mirror(member.broker(), truth.partition), leader, member);
+                    Mirror leader = mirror(next.leader().broker(), model.partition);
+                    model.checkJoin(next, mirror(member.broker(), model.partition), leader, member);
                 }
             }
         }
-        checkCandidates(truth);
+        checkCandidates(model);
     }
 
     /** Whether the preferred leader takes its place and nothing else changes, which happens in a quiet cluster too. */
@@ -303,10 +303,10 @@ final class Oracle implements SimBroker.Listener {
     }
 
     /** A leader that lives and does not leave stays, unless the preferred one takes its place or it is moved away. */
-    private void checkDeposed(PartitionTruth truth, SeenRecord before, SeenRecord next) {
+    private void checkDeposed(PartitionModel model, SeenRecord before, SeenRecord next) {
         SeenRecord.Member leader = before.leader();
         SeenBroker life = registered.get(leader.broker());
-        Mirror mirror = mirror(leader.broker(), truth.partition);
+        Mirror mirror = mirror(leader.broker(), model.partition);
         boolean lives = life != null
                 && life.running()
                 && life.incarnation() == leader.incarnation()
@@ -317,7 +317,7 @@ final class Oracle implements SimBroker.Listener {
         if (lives && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
             SimViolation violation = new SimViolation(
                     "L-11",
-                    "a leader that lives was replaced: partition=" + truth.partition + ", before=[" + before
+                    "a leader that lives was replaced: partition=" + model.partition + ", before=[" + before
                             + "], next=[" + next + "]");
             // It may have ended its life at this moment, and its lanes not know it yet: then it begins another one.
             cluster.world().scheduler().after(2 * cluster.world().knobs().sessionTtlMs() * 1_000_000L, () -> {
@@ -330,9 +330,9 @@ final class Oracle implements SimBroker.Listener {
     }
 
     /** Every member that may be elected has everything that is committed (I-02). */
-    void checkCandidates(PartitionTruth truth) {
-        SeenRecord record = truth.record;
-        if (record == null || truth.awaitsLoss()) {
+    void checkCandidates(PartitionModel model) {
+        SeenRecord record = model.record;
+        if (record == null || model.awaitsLoss()) {
             return;
         }
         List<SeenRecord.Member> members = new ArrayList<>(record.isr());
@@ -340,9 +340,9 @@ final class Oracle implements SimBroker.Listener {
         for (SeenRecord.Member member : members) {
             SeenBroker life = known.get(member.broker());
             boolean electable = life == null || member.incarnation() >= life.keptSince(record);
-            Mirror mirror = mirror(member.broker(), truth.partition);
+            Mirror mirror = mirror(member.broker(), model.partition);
             if (electable && !mirror.lost && !mirror.damaged) {
-                truth.compare(mirror, truth.committedEnd(), "I-02");
+                model.compare(mirror, model.committedEnd(), "I-02");
             }
         }
     }
@@ -354,12 +354,12 @@ final class Oracle implements SimBroker.Listener {
         failures.judge(broker);
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());
-            PartitionTruth truth = truth(view.partition());
+            PartitionModel model = model(view.partition());
             if (view.failed()) {
-                commits.judgeFailed(truth, mirror, view);
+                commits.checkFailed(model, mirror, view);
             } else {
-                logs.synchronize(truth, mirror, view);
-                commits.judge(truth, mirror, view);
+                logs.synchronize(model, mirror, view);
+                commits.judge(model, mirror, view);
             }
         }
     }
@@ -367,7 +367,7 @@ final class Oracle implements SimBroker.Listener {
     /** A broker heard a fetch. */
     void onFetch(SeenRecord.Member follower, UUID topicId, int partition, int epoch, long offset) {
         if (topicId.equals(admin.loadedId())) {
-            truth(partition).onFetch(follower, epoch, offset);
+            model(partition).onFetch(follower, epoch, offset);
         }
     }
 
@@ -381,7 +381,7 @@ final class Oracle implements SimBroker.Listener {
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());
             if (mirror.log == view.log()) {
-                mirror.damage(view.log());
+                mirror.corruption(view.log());
             }
         }
     }
@@ -398,7 +398,7 @@ final class Oracle implements SimBroker.Listener {
         mirrors(broker.id).forEach(mirror -> {
             Log last = mirror.log;
             if (last != null && last.isFailed()) {
-                mirror.damage(last);
+                mirror.corruption(last);
             }
         });
         logs.checkRecoveryPoints(broker);
@@ -419,7 +419,7 @@ final class Oracle implements SimBroker.Listener {
     }
 
     /** The next process finds an older copy of what was there, or nothing. */
-    void onFolderReplaced(SimBroker broker) {
+    void onDirectoryReplaced(SimBroker broker) {
         mirrors(broker.id).forEach(mirror -> {
             mirror.lost = true;
             mirror.damaged = true;
@@ -461,9 +461,9 @@ final class Oracle implements SimBroker.Listener {
                         (mirror.lost ? "power lost " : "") + failures.gaveUp().getOrDefault(broker.id, "")));
             }
         }
-        truths.values()
-                .forEach(truth -> lines.add("partition " + truth.partition + ": committedEnd=" + truth.committedEnd()
-                        + ", " + truth.record));
+        models.values()
+                .forEach(model -> lines.add("partition " + model.partition + ": committedEnd=" + model.committedEnd()
+                        + ", " + model.record));
         lines.add("registered: " + registered);
         return lines;
     }

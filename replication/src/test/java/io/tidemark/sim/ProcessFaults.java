@@ -32,9 +32,9 @@ final class ProcessFaults implements FaultFamily {
 
     /** Another replica does not get the leader's last records; soon after the leader is killed, and maybe the next. */
     private boolean endWithTail(Fault fault, SimBroker leader) {
-        SimBroker.Life life = leader.life();
-        PartitionTruth truth = truth(fault);
-        SeenRecord record = truth.record;
+        SimBroker.BrokerProcess life = leader.life();
+        PartitionModel model = model(fault);
+        SeenRecord record = model.record;
         if (life == null || record == null) {
             return false;
         }
@@ -60,20 +60,20 @@ final class ProcessFaults implements FaultFamily {
         return true;
     }
 
-    private PartitionTruth truth(Fault fault) {
-        return cluster.oracle().truth(fault.number() % cluster.world().knobs().partitions());
+    private PartitionModel model(Fault fault) {
+        return cluster.oracle().model(fault.number() % cluster.world().knobs().partitions());
     }
 
     /** Who leads some partition, or else the broker that was drawn. */
     private SimBroker leader(Fault fault, SimBroker other) {
-        SeenRecord record = truth(fault).record;
+        SeenRecord record = model(fault).record;
         return record == null || record.leader().broker() < 0
                 ? other
                 : cluster.broker(record.leader().broker());
     }
 
     private boolean end(Fault fault, SimBroker broker) {
-        SimBroker.Life life = broker.life();
+        SimBroker.BrokerProcess life = broker.life();
         if (life == null) {
             return false;
         }
@@ -176,7 +176,7 @@ final class ProcessFaults implements FaultFamily {
         cluster.oracle().onDied(broker);
     }
 
-    private void pause(SimBroker broker, SimBroker.Life life, long forNs) {
+    private void pause(SimBroker broker, SimBroker.BrokerProcess life, long forNs) {
         if (forNs > cluster.world().knobs().sessionTtlMs() * 1_000_000L) {
             nemesis.reached("broker paused beyond its session");
         }
@@ -212,7 +212,7 @@ final class ProcessFaults implements FaultFamily {
         if (broker.isRunning()) {
             return;
         }
-        boolean isFree = !broker.isFolderNew() || !cluster.oracle().registered().containsKey(broker.id);
+        boolean isFree = !broker.isDirectoryNew() || !cluster.oracle().registered().containsKey(broker.id);
         cluster.network().poweredOn(broker.machine);
         if (!isFree || !broker.start()) {
             cluster.world().scheduler().after(500_000_000L, () -> startWhenFree(broker));

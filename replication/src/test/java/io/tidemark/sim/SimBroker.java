@@ -65,16 +65,16 @@ final class SimBroker {
     private final MemoryFileSystem files;
     private final Listener listener;
     private FaultyFileSystem disk;
-    private Path folder;
+    private Path directory;
     private int powerCycles;
     private int lives;
     private int port = PORT;
-    private boolean isFolderNew;
+    private boolean isDirectoryNew;
     /** Disks that were replaced by empty ones, each with a storage id of its own. */
     private int emptyDisks;
 
     private final Map<Path, Integer> copies = new HashMap<>();
-    private @Nullable Life life;
+    private @Nullable BrokerProcess life;
 
     SimBroker(SimCluster cluster, int id, Listener listener) {
         this.cluster = cluster;
@@ -82,7 +82,7 @@ final class SimBroker {
         this.home = Path.of("/").toAbsolutePath().resolve("b" + id);
         this.listener = listener;
         this.machine = new SimMachine("b" + id, cluster.world().knobs().clockRate(id));
-        this.folder = home.resolve("power-0");
+        this.directory = home.resolve("power-0");
         this.files = new MemoryFileSystem(cluster.world().knobs().segmentBytes());
         this.disk = newDisk("boot-0");
         cluster.network().add(machine);
@@ -99,7 +99,7 @@ final class SimBroker {
     }
 
     /** One process. */
-    final class Life extends SimProcess {
+    final class BrokerProcess extends SimProcess {
         final SimCoordination coordination;
         final SteppedBroker broker;
         private final List<SimAgent> laneAgents = new ArrayList<>();
@@ -110,7 +110,7 @@ final class SimBroker {
         private int failuresSeen = failuresBefore;
         private boolean isClosing;
 
-        private Life(BrokerConfig config, LocalStore store) {
+        private BrokerProcess(BrokerConfig config, LocalStore store) {
             super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++lives);
             if (isOfLaterVersion) {
                 cluster.oracle().sometimes().reached("broker of a later version");
@@ -266,12 +266,12 @@ final class SimBroker {
     }
 
     boolean isClosing() {
-        Life running = life;
+        BrokerProcess running = life;
         return running != null && running.isClosing;
     }
 
     @Nullable
-    Life life() {
+    BrokerProcess life() {
         return life;
     }
 
@@ -280,11 +280,11 @@ final class SimBroker {
     }
 
     /** Somebody starts another broker on this one's disk; it has to refuse, and to change nothing (D-13). */
-    void refuseAs(int otherId) {
+    void rejectAs(int otherId) {
         try {
-            new Life(config(otherId), cluster.store());
-        } catch (BrokerStartException refused) {
-            cluster.world().trace().line("broker " + otherId + " refused: " + refused.getMessage());
+            new BrokerProcess(config(otherId), cluster.store());
+        } catch (BrokerStartException rejected) {
+            cluster.world().trace().line("broker " + otherId + " refused: " + rejected.getMessage());
             return;
         }
         throw new SimViolation("D-13", "broker " + otherId + " has opened the folder of broker " + id);
@@ -294,7 +294,7 @@ final class SimBroker {
         Knobs knobs = cluster.world().knobs();
         return BrokerConfig.builder()
                 .brokerId(brokerId)
-                .dataDirectory(folder)
+                .dataDirectory(directory)
                 .coordination("local:")
                 .host(machine.host)
                 .port(port)
@@ -315,15 +315,15 @@ final class SimBroker {
     /** Starts a process on this machine's disk. False if it refuses to start. */
     boolean start() {
         machine.powered = true;
-        isFolderNew = false;
+        isDirectoryNew = false;
         try {
-            Life started = new Life(config(id), cluster.store());
+            BrokerProcess started = new BrokerProcess(config(id), cluster.store());
             life = started;
             started.start();
             cluster.hosts().onStarted(this);
             return true;
-        } catch (BrokerStartException | StorageException | TransportException refused) {
-            cluster.oracle().failures().onRefused(this, "did not start", refused);
+        } catch (BrokerStartException | StorageException | TransportException rejected) {
+            cluster.oracle().failures().onRejected(this, "did not start", rejected);
             kill();
             diskAfterCrash();
             return false;
@@ -332,7 +332,7 @@ final class SimBroker {
 
     /** The process ends at this moment; the page cache stays. */
     void kill() {
-        Life killed = life;
+        BrokerProcess killed = life;
         if (killed == null) {
             return;
         }
@@ -340,7 +340,7 @@ final class SimBroker {
         cluster.network().processDied(killed);
     }
 
-    private void end(Life killed) {
+    private void end(BrokerProcess killed) {
         killed.die();
         cluster.hosts().onStopped(this);
         life = null;
@@ -350,7 +350,7 @@ final class SimBroker {
 
     /** Whether a call of its disk was made to fail in this life. */
     boolean hasDiskFailed() {
-        Life running = life;
+        BrokerProcess running = life;
         return running != null && disk.failures() > running.failuresBefore;
     }
 
@@ -371,7 +371,7 @@ final class SimBroker {
      */
     void powerFail(int image) {
         machine.powered = false;
-        Life killed = life;
+        BrokerProcess killed = life;
         if (killed != null) {
             end(killed);
             cluster.network().processDied(killed);
@@ -379,16 +379,16 @@ final class SimBroker {
         Path next = home.resolve("power-" + ++powerCycles);
         try {
             if (image == THE_WORST) {
-                disk.writeDurableImage(folder, next);
+                disk.writeDurableImage(directory, next);
             } else {
-                disk.writePowerFailureImage(folder, next, image);
+                disk.writePowerFailureImage(directory, next, image);
             }
             disk = newDisk("boot-" + powerCycles);
             SimDisk.settle(disk, next);
         } catch (IOException failed) {
             throw new IllegalStateException("the image of the disk cannot be written: folder=" + next, failed);
         }
-        folder = next;
+        directory = next;
     }
 
     /** Somebody replaces the disk by an empty one, of a machine that did not stop; the process must be dead. */
@@ -396,15 +396,15 @@ final class SimBroker {
         if (life != null) {
             throw new IllegalStateException("a disk is replaced while its process runs: broker=" + id);
         }
-        folder = home.resolve("power-" + ++powerCycles);
-        isFolderNew = true;
+        directory = home.resolve("power-" + ++powerCycles);
+        isDirectoryNew = true;
         emptyDisks++;
         disk = newDisk("boot-" + powerCycles);
     }
 
     /** Whether no process has used its folder yet, or none since the disk was replaced. */
-    boolean isFolderNew() {
-        return isFolderNew;
+    boolean isDirectoryNew() {
+        return isDirectoryNew;
     }
 
     /** From its next start on the broker listens elsewhere. */
@@ -429,23 +429,23 @@ final class SimBroker {
         int[] count = new int[1];
         disk.spare(() -> {
             try {
-                for (Path entry : disk.list(folder)) {
+                for (Path entry : disk.list(directory)) {
                     for (Path file : disk.isDirectory(entry) ? disk.list(entry) : List.of(entry)) {
                         String name = String.valueOf(file.getFileName());
                         if (DERIVED.matcher(name).matches() && random.nextInt(4) == 0) {
-                            damage(file, name.endsWith("offset-checkpoint") ? 0 : random.nextInt(3), random);
+                            corruption(file, name.endsWith("offset-checkpoint") ? 0 : random.nextInt(3), random);
                             count[0]++;
                         }
                     }
                 }
             } catch (IOException failed) {
-                throw new IllegalStateException("files cannot be damaged: folder=" + folder, failed);
+                throw new IllegalStateException("files cannot be damaged: folder=" + directory, failed);
             }
         });
         return count[0];
     }
 
-    private void damage(Path path, int how, SplittableRandom random) throws IOException {
+    private void corruption(Path path, int how, SplittableRandom random) throws IOException {
         if (how == 0) {
             disk.delete(path);
             return;
@@ -467,9 +467,9 @@ final class SimBroker {
     Path backUp() {
         Path copy = home.resolve("backup-" + ++powerCycles);
         try {
-            disk.writeDurableImage(folder, copy);
+            disk.writeDurableImage(directory, copy);
         } catch (IOException failed) {
-            throw new IllegalStateException("the folder cannot be copied: folder=" + folder, failed);
+            throw new IllegalStateException("the folder cannot be copied: folder=" + directory, failed);
         }
         copies.put(copy, emptyDisks);
         return copy;
@@ -487,13 +487,13 @@ final class SimBroker {
             throw new IllegalStateException("the copy cannot be used: folder=" + copy, failed);
         }
         // A copy from before the disk was replaced has another storage id than the one that is registered.
-        isFolderNew |= copies.getOrDefault(copy, emptyDisks) != emptyDisks;
-        folder = copy;
+        isDirectoryNew |= copies.getOrDefault(copy, emptyDisks) != emptyDisks;
+        directory = copy;
     }
 
     /** Begins to leave in good order. */
     void beginClose(Runnable then) {
-        Life closing = life;
+        BrokerProcess closing = life;
         if (closing == null || closing.isClosing) {
             return;
         }
@@ -510,7 +510,7 @@ final class SimBroker {
 
     private Runnable afterClose = () -> {};
 
-    private void finishClose(Life closing) {
+    private void finishClose(BrokerProcess closing) {
         if (life != closing) {
             return;
         }
@@ -520,7 +520,7 @@ final class SimBroker {
             closing.broker.store().close();
             listener.onStopped(this);
         } catch (StorageException | IllegalStateException failed) {
-            cluster.oracle().failures().onRefused(this, "did not close cleanly", failed);
+            cluster.oracle().failures().onRejected(this, "did not close cleanly", failed);
             closing.broker.store().abandon();
             diskAfterCrash();
         }
@@ -533,7 +533,7 @@ final class SimBroker {
 
     /** The replicas of the process that runs. */
     List<LaneView.ReplicaView> replicas() {
-        Life running = life;
+        BrokerProcess running = life;
         return running == null
                 ? List.of()
                 : running.broker.lanes().stream()
@@ -543,7 +543,7 @@ final class SimBroker {
 
     /** The replicas of one topic of the process that runs. */
     List<LaneView.ReplicaView> replicas(@Nullable UUID topicId) {
-        Life running = life;
+        BrokerProcess running = life;
         List<LaneView.ReplicaView> some = new ArrayList<>();
         if (running != null && topicId != null) {
             for (LaneAgent lane : running.broker.lanes()) {
@@ -557,7 +557,7 @@ final class SimBroker {
     Map<String, Long> recoveryPoints() {
         Map<String, Long> points = new TreeMap<>();
         // Version and count, a line for each log, and a checksum.
-        textOf(folder.resolve("tidemark.recovery-points"))
+        textOf(directory.resolve("tidemark.recovery-points"))
                 .lines()
                 .map(line -> line.split(" ", -1))
                 .filter(words -> words.length == 3)
@@ -572,12 +572,12 @@ final class SimBroker {
 
     /** One bit of a stored batch of the loaded topic changes, as by a bad disk; mappings show it too. */
     void damageBatch(int partition, long offset) {
-        StoredBatches.damage(files, logFolder(partition), offset);
+        StoredBatches.corruption(files, logDirectory(partition), offset);
     }
 
     /** Somebody deletes the folder of a log of the loaded topic; the process must be dead. */
     void deleteLog(int partition) {
-        Path log = logFolder(partition);
+        Path log = logDirectory(partition);
         disk.spare(() -> {
             try {
                 for (Path file : disk.list(log)) {
@@ -592,7 +592,7 @@ final class SimBroker {
 
     /** The first offset of a closed segment of the loaded topic, -1 if there is none. */
     long closedOffset(int partition, int number) {
-        List<Long> bases = StoredBatches.bases(files, logFolder(partition));
+        List<Long> bases = StoredBatches.bases(files, logDirectory(partition));
         return bases.size() < 2 ? -1 : bases.get(number % (bases.size() - 1));
     }
 
@@ -605,7 +605,7 @@ final class SimBroker {
     List<SeenBatch> durable(int partition, long from, long to) {
         Path image = home.resolve("image");
         try {
-            disk.writeDurableImage(logFolder(partition), image);
+            disk.writeDurableImage(logDirectory(partition), image);
             List<SeenBatch> found = new StoredLog(this, partition, image).find(from, to);
             for (Path file : files.list(image)) {
                 files.delete(file);
@@ -617,14 +617,14 @@ final class SimBroker {
     }
 
     /** Where a log of the loaded topic stands, if there is one. */
-    Path logFolder(int partition) {
-        return folder.resolve(SimClient.TOPIC + "-" + partition);
+    Path logDirectory(int partition) {
+        return directory.resolve(SimClient.TOPIC + "-" + partition);
     }
 
     /** What a log's folder says of the topic that it belongs to. */
     String ownerOf(String log) {
         // The end of a last line may be missing where a write failed.
-        return textOf(folder.resolve(log).resolve(OWNER)).strip();
+        return textOf(directory.resolve(log).resolve(OWNER)).strip();
     }
 
     private String textOf(Path file) {
@@ -642,24 +642,24 @@ final class SimBroker {
 
     /** The logs that its disk has; a folder that does not say whose it is was not made to its end. */
     List<String> logs() {
-        if (!files.exists(folder)) {
+        if (!files.exists(directory)) {
             return List.of();
         }
         try {
-            return files.list(folder).stream()
+            return files.list(directory).stream()
                     .filter(path -> files.exists(path.resolve(OWNER)))
                     .map(path -> path.getFileName().toString())
                     .toList();
         } catch (IOException failed) {
-            throw new IllegalStateException("the folder cannot be listed: folder=" + folder, failed);
+            throw new IllegalStateException("the folder cannot be listed: folder=" + directory, failed);
         }
     }
 
     /** Whether a log needs a file or folder of the disk: its own, the data folder, or what all logs share there. */
     boolean isNeededBy(Log log, Path file) {
-        Path inside = folder.relativize(file);
+        Path inside = directory.relativize(file);
         return inside.getName(0).toString().equalsIgnoreCase(log.partition().toString())
-                || (inside.getNameCount() == 1 && (file.equals(folder) || !files.isDirectory(file)));
+                || (inside.getNameCount() == 1 && (file.equals(directory) || !files.isDirectory(file)));
     }
 
     /** How many logs of a topic its disk has, also of an earlier topic of the name and half deleted ones. */
@@ -669,7 +669,7 @@ final class SimBroker {
 
     /** Whether the broker gave up for good: its lane failed, or its conductor did. */
     boolean hasGivenUp() {
-        Life running = life;
+        BrokerProcess running = life;
         return running != null
                 && (running.broker.lanes().stream().anyMatch(lane -> LaneView.fenceCause(lane) != null)
                         || running.broker.hasConductorFailed());

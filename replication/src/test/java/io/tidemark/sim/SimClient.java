@@ -224,7 +224,7 @@ final class SimClient extends SimProcess {
     private void checkView() {
         List<PartitionDescription> known = client.partitions(TOPIC);
         for (PartitionDescription partition : known == null ? List.<PartitionDescription>of() : known) {
-            SeenRecord record = cluster.oracle().truth(partition.partition()).record;
+            SeenRecord record = cluster.oracle().model(partition.partition()).record;
             Integer before = leaderEpochs.put(partition.partition(), partition.leaderEpoch());
             boolean wentBack = before != null && before > partition.leaderEpoch();
             if (wentBack || record == null || partition.leaderEpoch() > record.leaderEpoch()) {
@@ -285,8 +285,8 @@ final class SimClient extends SimProcess {
         }
         long id = History.idOf(value);
         listener.onRead(this, partition, offset, id);
-        PartitionTruth truth = cluster.oracle().truth(partition);
-        if (truth.idAt(offset) == id) {
+        PartitionModel model = cluster.oracle().model(partition);
+        if (model.idAt(offset) == id) {
             history.onRead(partition, offset, id);
             if (untold.containsKey(partition) && offset >= untold.get(partition)) {
                 throw new SimViolation(
@@ -364,21 +364,21 @@ final class SimClient extends SimProcess {
                 cluster.oracle().failLater(violation);
             }
         } else {
-            boolean isRefused = isRefusal(failure);
-            history.end(record, isRefused ? History.Outcome.REFUSED : History.Outcome.UNKNOWN, -1);
-            if (!isRefused
+            boolean isRejected = isRejection(failure);
+            history.end(record, isRejected ? History.Outcome.REFUSED : History.Outcome.UNKNOWN, -1);
+            if (!isRejected
                     || failure instanceof NotEnoughReplicasException
                     || failure instanceof DeliveryTimeoutException) {
                 cluster.oracle()
                         .sometimes()
-                        .reached(isRefused ? "record refused for want of replicas" : "outcome unknown to a producer");
+                        .reached(isRejected ? "record refused for want of replicas" : "outcome unknown to a producer");
             }
             world.trace().mix(String.valueOf(failure.getMessage()));
         }
     }
 
     /** Whether a failure says that the record is not stored and never will be. */
-    private static boolean isRefusal(Throwable failure) {
+    private static boolean isRejection(Throwable failure) {
         return failure instanceof TidemarkException known && !known.outcomeUnknown();
     }
 }

@@ -144,8 +144,8 @@ final class SimCluster implements AutoCloseable {
     }
 
     /** Has a test look at everything after each single step, as the oracle does. */
-    void judgeEachStepBy(Runnable newJudge) {
-        judge = newJudge;
+    void checkEachStepBy(Runnable newCheck) {
+        judge = newCheck;
     }
 
     /** To be called after each step: throws what was found in it. */

@@ -249,7 +249,7 @@ final class SimConnection implements Connection {
     private void putBatches(DirectBuffer source, int index, int length) {
         byte[] copy = copy(source, index, length);
         SimConnection other = peer;
-        if (length > COVERED_AT && other != null && transport.network().isDamaged(host(), other.host())) {
+        if (length > COVERED_AT && other != null && transport.network().isCorrupt(host(), other.host())) {
             int end = Math.min(length, LENGTH_END + source.getInt(index + LENGTH_AT, ByteOrder.BIG_ENDIAN));
             int at = COVERED_AT + world().nextInt(Math.max(1, end - COVERED_AT));
             copy[at] ^= (byte) (1 << world().nextInt(Byte.SIZE));

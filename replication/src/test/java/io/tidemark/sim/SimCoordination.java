@@ -37,16 +37,16 @@ final class SimCoordination implements Coordination {
     private final SimProcess process;
     private final Coordination inner;
     private final List<Runnable> heldCommits = new ArrayList<>();
-    private final List<Consumer<Boolean>> heldAnswers = new ArrayList<>();
-    private final ArrayDeque<Runnable> answers = new ArrayDeque<>();
-    private long lastAnswerNs;
+    private final List<Consumer<Boolean>> heldReplies = new ArrayList<>();
+    private final ArrayDeque<Runnable> replies = new ArrayDeque<>();
+    private long lastReplyNs;
     private final List<CompletableFuture<TxnResult>> heldResults = new ArrayList<>();
     private boolean holdsCommits;
     private boolean holdsRecords;
     private final List<Runnable> heldReads = new ArrayList<>();
     private boolean holdsReads;
-    private boolean holdsAnswers;
-    private int answersToLose;
+    private boolean holdsReplies;
+    private int repliesToLose;
     private int requests;
     private int writesToBackup;
     private @Nullable Map<Key, Entry> backup;
@@ -96,21 +96,21 @@ final class SimCoordination implements Coordination {
     }
 
     /** From now on writes are applied, but their answers do not come, until they are let go. */
-    void holdAnswers() {
-        holdsAnswers = true;
+    void holdReplies() {
+        holdsReplies = true;
     }
 
     /** Lets the held answers go: as they are, or as outcomes that nobody knows. */
-    void releaseAnswers(boolean areKnown) {
-        holdsAnswers = false;
-        List<Consumer<Boolean>> released = List.copyOf(heldAnswers);
-        heldAnswers.clear();
+    void releaseReplies(boolean areKnown) {
+        holdsReplies = false;
+        List<Consumer<Boolean>> released = List.copyOf(heldReplies);
+        heldReplies.clear();
         released.forEach(held -> answer(() -> held.accept(areKnown)));
     }
 
     /** The next writes are applied, but their answers do not come: their outcome is unknown. */
-    void loseAnswers(int count) {
-        answersToLose = count;
+    void loseReplies(int count) {
+        repliesToLose = count;
     }
 
     /** How many writes are held. */
@@ -173,11 +173,11 @@ final class SimCoordination implements Coordination {
     }
 
     private void answer(Runnable callback) {
-        lastAnswerNs = Math.max(lastAnswerNs, world.scheduler().nowNs() + delayNs());
-        answers.add(callback);
+        lastReplyNs = Math.max(lastReplyNs, world.scheduler().nowNs() + delayNs());
+        replies.add(callback);
         // Whatever happens first of what is due at one moment, as after a pause, the first answer comes first.
         process.run(
-                lastAnswerNs - world.scheduler().nowNs(), () -> answers.remove().run());
+                lastReplyNs - world.scheduler().nowNs(), () -> replies.remove().run());
     }
 
     /** How often the service was asked for something, or to change something. */
@@ -237,18 +237,18 @@ final class SimCoordination implements Coordination {
     }
 
     private CompletionStage<TxnResult> carry(Txn txn) {
-        if (answersToLose > 0) {
-            answersToLose--;
+        if (repliesToLose > 0) {
+            repliesToLose--;
             CompletableFuture<TxnResult> unknown = new CompletableFuture<>();
             request(() -> inner.commit(txn))
                     .whenComplete((value, failure) ->
                             unknown.completeExceptionally(new OutcomeUnknownException("injected: the answer is lost")));
             return unknown;
         }
-        if (holdsAnswers) {
+        if (holdsReplies) {
             CompletableFuture<TxnResult> held = new CompletableFuture<>();
             request(() -> inner.commit(txn))
-                    .whenComplete((value, failure) -> heldAnswers.add(isKnown -> {
+                    .whenComplete((value, failure) -> heldReplies.add(isKnown -> {
                         if (!isKnown) {
                             held.completeExceptionally(new OutcomeUnknownException("injected: the answer is lost"));
                         } else if (failure == null) {

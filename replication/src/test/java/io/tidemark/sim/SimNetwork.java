@@ -38,13 +38,13 @@ final class SimNetwork {
     /** Paths "from>to" on which the last bit of one byte of the next batch changes, with the place of that byte. */
     private final Map<String, Integer> bitChanges = new TreeMap<>();
     /** Paths "from>to" on which a firewall answers in the name of the machine that nobody listens. */
-    private final TreeSet<String> refusals = new TreeSet<>();
+    private final TreeSet<String> rejections = new TreeSet<>();
     /** Paths "from>to" on which the name of the other end is not found. */
     private final TreeSet<String> unresolved = new TreeSet<>();
     /** Paths "from>to" on which the name of the other end is that of another machine. */
     private final Map<String, String> misdirections = new TreeMap<>();
     /** All paths on which one ever did. */
-    private final TreeSet<String> everRefused = new TreeSet<>();
+    private final TreeSet<String> everRejected = new TreeSet<>();
 
     private int nextPort = 9000;
     private long lastId;
@@ -103,7 +103,7 @@ final class SimNetwork {
     }
 
     /** The next batches on a path arrive with a bit changed; so badly do checksums of TCP protect. */
-    void damage(String from, String to, int batches) {
+    void corruption(String from, String to, int batches) {
         damages.put(from + ">" + to, batches);
     }
 
@@ -124,15 +124,15 @@ final class SimNetwork {
     }
 
     /** Whether the batch that is sent now is to be damaged. */
-    boolean isDamaged(String from, String to) {
+    boolean isCorrupt(String from, String to) {
         return !damages.isEmpty()
                 && damages.computeIfPresent(from + ">" + to, (path, left) -> left > 0 ? left - 1 : null) != null;
     }
 
     /** From now on connections of a machine with another one are reset and refused, although the other one lives. */
     void refuse(String from, String to) {
-        refusals.add(from + ">" + to);
-        everRefused.add(from + ">" + to);
+        rejections.add(from + ">" + to);
+        everRejected.add(from + ">" + to);
         reset(from, to);
     }
 
@@ -150,7 +150,7 @@ final class SimNetwork {
     void misdirect(String from, String to, String found) {
         misdirections.put(from + ">" + to, found);
         // Whoever finds another process there than the one that it knew takes that one for dead.
-        everRefused.add(from + ">" + to);
+        everRejected.add(from + ">" + to);
         reset(from, to);
     }
 
@@ -163,12 +163,12 @@ final class SimNetwork {
     }
 
     void stopRefusing(String from, String to) {
-        refusals.remove(from + ">" + to);
+        rejections.remove(from + ">" + to);
     }
 
     /** How many machines were ever refused in the name of one that may have lived. */
     long refusedBy(SimMachine machine) {
-        return everRefused.stream()
+        return everRejected.stream()
                 .filter(path -> path.endsWith(">" + machine.host))
                 .count();
     }
@@ -179,7 +179,7 @@ final class SimNetwork {
             String[] ends = path.split(">", -1);
             direct(ends[0], ends[1]);
         });
-        refusals.clear();
+        rejections.clear();
         damages.clear();
         bitChanges.clear();
         cuts.clear();
@@ -273,7 +273,7 @@ final class SimNetwork {
             return;
         }
         Listener listener = listeners.get(host + ":" + port);
-        if (listener == null || refusals.contains(local + ">" + host)) {
+        if (listener == null || rejections.contains(local + ">" + host)) {
             world.scheduler()
                     .after(
                             latencyNs(host, local, 60),

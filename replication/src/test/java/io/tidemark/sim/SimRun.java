@@ -171,11 +171,11 @@ final class SimRun {
                 "L-02",
                 "sends have no outcome",
                 () -> cluster.history().pending() == 0);
-        deleteRefusedTopic(cluster);
+        deleteRejectedTopic(cluster);
         // What an operator sees may change while he acts: a damaged log is noticed when somebody reads it, and a topic
         // that no disk takes may be made after he has looked for one.
         for (int i = 0; i < 3 && !cluster.await(PATIENCE_NS, () -> isAtRest(cluster)) && needsHelp(cluster); i++) {
-            deleteRefusedTopic(cluster);
+            deleteRejectedTopic(cluster);
             if (isHopeless(cluster)) {
                 giveUpRecords(cluster);
             }
@@ -189,7 +189,7 @@ final class SimRun {
     }
 
     private static boolean needsHelp(SimCluster cluster) {
-        return AdminFaults.hasRefusedTopic(cluster) || isHopeless(cluster);
+        return AdminFaults.hasRejectedTopic(cluster) || isHopeless(cluster);
     }
 
     private void giveUpRecords(SimCluster cluster) {
@@ -201,8 +201,8 @@ final class SimRun {
         });
     }
 
-    private static void deleteRefusedTopic(SimCluster cluster) {
-        for (int attempt = 0; AdminFaults.deleteRefusedTopic(cluster); attempt++) {
+    private static void deleteRejectedTopic(SimCluster cluster) {
+        for (int attempt = 0; AdminFaults.deleteRejectedTopic(cluster); attempt++) {
             if (attempt == 20) {
                 throw new SimViolation("L-08", "a topic that no disk takes cannot be deleted");
             }
@@ -229,8 +229,8 @@ final class SimRun {
     }
 
     private static long committed(SimCluster cluster) {
-        return cluster.oracle().truths().values().stream()
-                .mapToLong(PartitionTruth::committedEnd)
+        return cluster.oracle().models().values().stream()
+                .mapToLong(PartitionModel::committedEnd)
                 .sum();
     }
 
@@ -310,19 +310,19 @@ final class SimRun {
         if (cluster.history().pending() > 0) {
             return cluster.history().pending() + " sends have no outcome";
         }
-        for (PartitionTruth truth : oracle.truths().values()) {
-            String why = whyNotAtRest(cluster, truth);
+        for (PartitionModel model : oracle.models().values()) {
+            String why = whyNotAtRest(cluster, model);
             if (!why.isEmpty()) {
-                return "partition " + truth.partition + ": " + why;
+                return "partition " + model.partition + ": " + why;
             }
         }
-        return oracle.truths().size() < knobs.partitions()
+        return oracle.models().size() < knobs.partitions()
                 ? "partitions are missing"
                 : oracle.admin().whyNotAtRest(cluster);
     }
 
-    private static String whyNotAtRest(SimCluster cluster, PartitionTruth truth) {
-        SeenRecord record = truth.record;
+    private static String whyNotAtRest(SimCluster cluster, PartitionModel model) {
+        SeenRecord record = model.record;
         if (record == null) {
             return "it has no record";
         }
@@ -337,7 +337,7 @@ final class SimRun {
             return "its leader has not said yet from where records may be lost: " + record;
         }
         for (int broker : record.assignment()) {
-            Mirror mirror = cluster.oracle().mirror(broker, truth.partition);
+            Mirror mirror = cluster.oracle().mirror(broker, model.partition);
             if (mirror.rotten != null) {
                 return "broker " + broker + " has bytes that its disk has changed: " + mirror.rotten;
             }
@@ -345,19 +345,19 @@ final class SimRun {
             if (!mirror.role.equals(leads ? "LEADER" : "FOLLOWER")
                     || mirror.epoch != record.leaderEpoch()
                     || mirror.highWatermark != mirror.end()
-                    || mirror.end() != truth.committedEnd()) {
+                    || mirror.end() != model.committedEnd()) {
                 return "broker " + broker + " is " + mirror.role + " in epoch " + mirror.epoch + ", logEnd="
                         + mirror.end() + ", highWatermark=" + mirror.highWatermark + ", committedEnd="
-                        + truth.committedEnd() + ": " + record;
+                        + model.committedEnd() + ": " + record;
             }
         }
         for (SimClient client : cluster.allClients()) {
             if (!client.isWorking()) {
                 return client.name + " does not know the topic";
             }
-            if (client.positionOf(truth.partition) != truth.committedEnd()) {
-                return client.name + " has read up to " + client.positionOf(truth.partition) + " of "
-                        + truth.committedEnd();
+            if (client.positionOf(model.partition) != model.committedEnd()) {
+                return client.name + " has read up to " + client.positionOf(model.partition) + " of "
+                        + model.committedEnd();
             }
         }
         return "";
@@ -367,9 +367,9 @@ final class SimRun {
     private static boolean isHopeless(SimCluster cluster) {
         Oracle oracle = cluster.oracle();
         return oracle.admin().living().stream().anyMatch(record -> !record.hasElectable(oracle.registered()))
-                || oracle.truths().values().stream()
-                        .anyMatch(truth ->
-                                truth.record != null && !truth.record.hasElectable(oracle.intact(truth.partition)));
+                || oracle.models().values().stream()
+                        .anyMatch(model ->
+                                model.record != null && !model.record.hasElectable(oracle.intact(model.partition)));
     }
 
     /** A cluster at rest has no write under way, makes none, holds no elections and sends few messages. */
@@ -400,20 +400,20 @@ final class SimRun {
     private static void checkReplicas(SimCluster cluster) {
         for (SimBroker broker : cluster.brokers()) {
             for (ReplicaView view : cluster.oracle().loaded(broker)) {
-                PartitionTruth truth = cluster.oracle().truth(view.partition());
-                SeenRecord record = truth.record;
+                PartitionModel model = cluster.oracle().model(view.partition());
+                SeenRecord record = model.record;
                 if (record == null || !record.assignment().contains(broker.id)) {
                     continue;
                 }
                 Mirror copy = new Mirror(broker, view.partition());
                 copy.start = view.logStartOffset();
                 copy.batches.addAll(copy.stored.readNew(view.logStartOffset(), view.logEndOffset()));
-                truth.compare(copy, truth.committedEnd(), "L-04");
-                if (copy.end() != truth.committedEnd()) {
+                model.compare(copy, model.committedEnd(), "L-04");
+                if (copy.end() != model.committedEnd()) {
                     throw new SimViolation(
                             "L-04",
                             "the log of broker " + broker.id + " ends at " + copy.end() + ", committed is "
-                                    + truth.committedEnd());
+                                    + model.committedEnd());
                 }
             }
         }

@@ -88,10 +88,10 @@ final class Sometimes {
         "write failed",
     };
 
-    /** What takes an order of events that seeds hardly ever draw: a story of SimEpochStoryTest reaches it. */
+    /** What takes an order of events that seeds hardly ever draw: a story of SimEpochScenarioTest reaches it. */
     static final String TWO_EPOCHS_CUT = "truncation over two epochs";
 
-    /** Runs keep everything, so that all can be compared at their end; a story of SimDiskStoryTest has retention. */
+    /** Runs keep everything, so that all can be compared at their end; a story of SimDiskScenarioTest has retention. */
     static final String DELETED_BY_RETENTION = "records deleted by retention";
 
     private final Map<String, Integer> counts = new TreeMap<>();

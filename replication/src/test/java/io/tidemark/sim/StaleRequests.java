@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * describes them, and tells the oracle of each fetch.
  */
 final class StaleRequests {
-    /** Seeds hardly ever draw it: a story of SimIsrStoryTest reaches it. */
+    /** Seeds hardly ever draw it: a story of SimIsrScenarioTest reaches it. */
     static final String EARLIER_PROCESS = "fetch of an earlier process";
 
     private static final int PRODUCE = 3;
@@ -41,11 +41,11 @@ final class StaleRequests {
         }
     }
 
-    private final SimBroker.Life life;
+    private final SimBroker.BrokerProcess life;
     private final DirectBuffer buffer;
     private final List<Standing> standings = new ArrayList<>();
 
-    private StaleRequests(SimBroker.Life life, DirectBuffer buffer) {
+    private StaleRequests(SimBroker.BrokerProcess life, DirectBuffer buffer) {
         this.life = life;
         this.buffer = buffer;
     }
@@ -53,7 +53,7 @@ final class StaleRequests {
     /** Has a process take a message, and compares what must not change by it. */
     static void judge(SimProcess process, Frame frame, Runnable taking) {
         int template = frame.templateId();
-        if (!(process instanceof SimBroker.Life life) || (template != PRODUCE && template != FETCH)) {
+        if (!(process instanceof SimBroker.BrokerProcess life) || (template != PRODUCE && template != FETCH)) {
             taking.run();
             return;
         }
@@ -97,7 +97,7 @@ final class StaleRequests {
                 why = "asked in epoch " + asked + ", which is " + epoch;
             } else if (epoch != -1
                     && follower != null
-                    && LaneView.knownLifeOf(follower.broker(), lane, high, low, partition) > follower.incarnation()) {
+                    && LaneView.knownIncarnationOf(follower.broker(), lane, high, low, partition) > follower.incarnation()) {
                 state = EARLIER_PROCESS;
                 why = "came from " + follower + ", which has a later process";
             }

@@ -30,7 +30,7 @@ final class StoreFaults implements FaultFamily {
     public boolean strike(Fault fault, SimBroker broker) {
         switch (fault.kind()) {
             case REFUSE_CALLS -> {
-                SimBroker.Life life = broker.life();
+                SimBroker.BrokerProcess life = broker.life();
                 if (life == null || life.isPaused()) {
                     return false;
                 }

@@ -37,7 +37,7 @@ final class StoredBatches {
     }
 
     /** Changes a bit in the last byte of the batch that holds an offset. */
-    static void damage(FileSystem files, Path log, long offset) {
+    static void corruption(FileSystem files, Path log, long offset) {
         try {
             for (Path path : files.list(log)) {
                 if (String.valueOf(path.getFileName()).endsWith(".log") && damageIn(files, path, offset)) {

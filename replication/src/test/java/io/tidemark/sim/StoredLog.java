@@ -48,7 +48,7 @@ final class StoredLog {
     /** Exclusive end of what was read. */
     private long end;
     /** First offset of a batch whose checksum is wrong, of those read last; -1 if there is none. */
-    private long damagedOffset;
+    private long corruptOffset;
 
     StoredLog(SimBroker broker, int partition, @Nullable Path copy) {
         this.broker = broker;
@@ -64,8 +64,8 @@ final class StoredLog {
     /** Reads what the log has appended; all of it must be there, and undamaged. */
     List<SeenBatch> readNew(long from, long to) {
         List<SeenBatch> all = read(from, to);
-        if (damagedOffset >= 0) {
-            throw new SimViolation("D-01", "a batch was stored with a wrong checksum: " + text(damagedOffset, to));
+        if (corruptOffset >= 0) {
+            throw new SimViolation("D-01", "a batch was stored with a wrong checksum: " + text(corruptOffset, to));
         }
         return all;
     }
@@ -87,7 +87,7 @@ final class StoredLog {
     /** Gives what is there of a range: whole batches, from the one that holds its first offset on. */
     List<SeenBatch> find(long from, long to) {
         List<SeenBatch> all = new ArrayList<>();
-        damagedOffset = -1;
+        corruptOffset = -1;
         try {
             if (from < to && (file == null || end != from)) {
                 seek(from);
@@ -104,7 +104,7 @@ final class StoredLog {
     private void seek(long offset) throws IOException {
         file = null;
         segmentBase = -1;
-        bases = StoredBatches.bases(broker.files(), folder());
+        bases = StoredBatches.bases(broker.files(), directory());
         enter(Math.max(0, countUpTo(offset) - 1));
         while (findBatch() && nextOffset() <= offset) {
             position += size();
@@ -112,8 +112,8 @@ final class StoredLog {
         end = offset;
     }
 
-    private Path folder() {
-        return copy != null ? copy : broker.logFolder(partition);
+    private Path directory() {
+        return copy != null ? copy : broker.logDirectory(partition);
     }
 
     /** How many of the segments begin at an offset or below. */
@@ -130,7 +130,7 @@ final class StoredLog {
         segmentBase = bases.get(number);
         segmentEnd = number + 1 < bases.size() ? bases.get(number + 1) : Long.MAX_VALUE;
         position = 0;
-        file = broker.files().open(folder().resolve(String.format("%020d.log", segmentBase)), OpenMode.READ);
+        file = broker.files().open(directory().resolve(String.format("%020d.log", segmentBase)), OpenMode.READ);
         return true;
     }
 
@@ -138,7 +138,7 @@ final class StoredLog {
     private boolean findBatch() throws IOException {
         while (!isAtBatch()) {
             if (countUpTo(segmentBase) == bases.size()) {
-                bases = StoredBatches.bases(broker.files(), folder());
+                bases = StoredBatches.bases(broker.files(), directory());
             }
             if (!enter(countUpTo(segmentBase))) {
                 return false;
@@ -178,8 +178,8 @@ final class StoredLog {
         checksum.reset();
         checksum.update(bytes.position(CHECKED_FROM));
         SeenBatch batch = SeenBatch.read(buffer, size);
-        if (damagedOffset < 0 && (int) checksum.getValue() != bytes.getInt(CHECKSUM_AT)) {
-            damagedOffset = batch.base();
+        if (corruptOffset < 0 && (int) checksum.getValue() != bytes.getInt(CHECKSUM_AT)) {
+            corruptOffset = batch.base();
         }
         position += size;
         end = batch.next();

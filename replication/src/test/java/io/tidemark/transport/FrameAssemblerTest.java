@@ -121,7 +121,7 @@ class FrameAssemblerTest {
 
     // A length that is cut by the end of a read is checked like any other.
     @Test
-    void shouldRefuseBadLengthsInFragments() {
+    void shouldRejectBadLengthsInFragments() {
         putLengths(-1, 8);
         assembler.onBytes(stream, 0, 3);
         assertTrue(assembler.hasGathered());
@@ -130,7 +130,7 @@ class FrameAssemblerTest {
 
     // Hostile lengths: too small for a header, header beyond the frame, negative header.
     @Test
-    void shouldRefuseFramesThatCannotHoldTheirHeader() {
+    void shouldRejectFramesThatCannotHoldTheirHeader() {
         putLengths(11, 7);
         assertThrows(WireFormatException.class, () -> assembler.onBytes(stream, 0, streamLength));
         putLengths(20, 17);

@@ -390,7 +390,7 @@ class NettyTransportTest {
 
     // Another thread must not touch it.
     @Test
-    void shouldRefuseAnotherThread() throws InterruptedException {
+    void shouldRejectAnotherThread() throws InterruptedException {
         List<Throwable> thrown = new ArrayList<>();
         CountDownLatch done = new CountDownLatch(1);
         Thread other = new Thread(() -> {

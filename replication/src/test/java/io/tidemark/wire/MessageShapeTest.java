@@ -110,8 +110,8 @@ class MessageShapeTest {
             type.getMethod("sbeSkip").invoke(decoder);
             return (int) type.getMethod("limit").invoke(decoder);
         } catch (InvocationTargetException e) {
-            if (e.getCause() instanceof WireFormatException refused) {
-                throw refused;
+            if (e.getCause() instanceof WireFormatException rejected) {
+                throw rejected;
             }
             throw e;
         }
@@ -161,7 +161,7 @@ class MessageShapeTest {
 
     // A later version has all that this one has; a message that has less is none of any version.
     @Test
-    void shouldRefuseALaterVersionThatLacksFields() {
+    void shouldRejectALaterVersionThatLacksFields() {
         MessageWriter writer = new MessageWriter();
         writer.offsetsRequest();
         writer.buffer().putShort(0, (short) 31, BYTE_ORDER);
@@ -177,7 +177,7 @@ class MessageShapeTest {
     // Cut, or with bytes changed, a message is refused or still ends inside its frame; nothing else is thrown.
     @Test
     void shouldNeverReadOutsideTheFrameWhateverTheBytes() throws Exception {
-        int refused = 0;
+        int rejected = 0;
         for (long seed = 1; seed <= 2_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             int templateId = 1 + random.nextInt(MessageShape.all().size());
@@ -193,13 +193,13 @@ class MessageShapeTest {
                 boolean isLater = exact.getShort(6, BYTE_ORDER) != 0;
                 assertTrue(end == cut || (isLater && end < cut), "seed=" + seed);
             } catch (WireFormatException e) {
-                refused++;
+                rejected++;
                 String name = MessageShape.all().get(templateId - 1).name();
                 assertTrue(String.valueOf(e.getMessage()).contains("message=" + name), "seed=" + seed + ", " + e);
                 assertTrue(String.valueOf(e.getMessage()).contains("field="), "seed=" + seed + ", " + e);
             }
         }
-        assertTrue(refused > 500, "refused=" + refused);
+        assertTrue(rejected > 500, "refused=" + rejected);
     }
 
     // The texts name message and field.

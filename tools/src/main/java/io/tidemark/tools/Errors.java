@@ -1,6 +1,6 @@
 package io.tidemark.tools;
 
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
 import java.util.Arrays;
@@ -99,7 +99,7 @@ final class Errors implements IExecutionExceptionHandler, IParameterExceptionHan
             e = e.getCause();
         }
         if (e instanceof IOException io) {
-            String text = Folders.describe(io);
+            String text = Directories.describe(io);
             return io instanceof java.nio.file.FileSystemException file && file.getFile() != null
                     ? text + ": path=" + file.getFile()
                     : text;

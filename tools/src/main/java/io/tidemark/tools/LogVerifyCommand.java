@@ -2,7 +2,7 @@ package io.tidemark.tools;
 
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Terminal;
-import io.tidemark.tools.verify.FolderCheck;
+import io.tidemark.tools.verify.DirectoryCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -44,7 +44,7 @@ final class LogVerifyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         count = 0;
-        new FolderCheck(
+        new DirectoryCheck(
                         finding -> {
                             count++;
                             terminal.out().println(finding.toLine());

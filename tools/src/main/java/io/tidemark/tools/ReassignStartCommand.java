@@ -5,7 +5,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.metadata.AdminInboxJson;
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ final class ReassignStartCommand implements Callable<Integer> {
             throw new ParameterException(
                     given.commandLine(), "give --plan FILE, or TOPIC with --partition and --replicas");
         }
-        AdminInboxJson content = AdminInboxJson.reassignments(file.toString(), Folders.bytes(file));
+        AdminInboxJson content = AdminInboxJson.reassignments(file.toString(), Directories.bytes(file));
         if (!content.problems().isEmpty()) {
             throw new IllegalArgumentException("the plan cannot be used: " + String.join("; ", content.problems()));
         }

@@ -1,6 +1,6 @@
 package io.tidemark.tools;
 
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
@@ -45,7 +45,7 @@ final class ZooKeeperCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Properties properties = new Properties();
-        Folders.create(data);
+        Directories.create(data);
         properties.setProperty("clientPort", "0");
         properties.setProperty("clientPortAddress", "127.0.0.1");
         properties.setProperty("tickTime", Integer.toString(TICK_TIME_MS));

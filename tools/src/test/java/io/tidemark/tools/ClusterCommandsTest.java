@@ -126,18 +126,18 @@ class ClusterCommandsTest {
         assertEquals(4, text.outLines().size(), text.describe());
         assertEquals(List.of(), on("topic", "list").outLines());
 
-        CommandRun refused = on("perf", "--acks", "none");
-        assertEquals(2, refused.exitCode(), refused.describe());
-        assertTrue(refused.err().contains("acks=NONE (all or leader)"), refused.describe());
+        CommandRun rejected = on("perf", "--acks", "none");
+        assertEquals(2, rejected.exitCode(), rejected.describe());
+        assertTrue(rejected.err().contains("acks=NONE (all or leader)"), rejected.describe());
     }
 
     // A header without a key is refused before anything is sent.
     @Test
-    void shouldRefuseAHeaderWithoutAKey() {
+    void shouldRejectAHeaderWithoutAKey() {
         on("topic", "create", "parcels", "--partitions", "1");
-        CommandRun refused = withInput("x\n", "produce", "--topic", "parcels", "--header", "=v");
-        assertEquals(1, refused.exitCode(), refused.describe());
-        assertTrue(refused.err().contains("--header must be KEY=VALUE: header==v"), refused.describe());
+        CommandRun rejected = withInput("x\n", "produce", "--topic", "parcels", "--header", "=v");
+        assertEquals(1, rejected.exitCode(), rejected.describe());
+        assertTrue(rejected.err().contains("--header must be KEY=VALUE: header==v"), rejected.describe());
     }
 
     // Offsets, partitions, positions.
@@ -280,7 +280,7 @@ class ClusterCommandsTest {
 
     // Topics that are not there, are there already, or ask for too much.
     @Test
-    void shouldExplainWhatTheClusterRefuses() {
+    void shouldExplainWhatTheClusterRejects() {
         on("topic", "create", "there", "--partitions", "1");
         assertOneLine(on("topic", "create", "there"), "there");
         assertOneLine(on("topic", "create", "many", "--replication-factor", "3"), "replication");
@@ -326,7 +326,7 @@ class ClusterCommandsTest {
 
     // Folders belong to one broker for ever.
     @Test
-    void shouldRefuseTheFolderOfAnotherBroker() {
+    void shouldRejectTheDirectoryOfAnotherBroker() {
         brokers.remove(0).close();
 
         CommandRun run = broker(root.resolve("broker-1"), "local:");
@@ -354,7 +354,7 @@ class ClusterCommandsTest {
 
     // Moves of replicas and elections, as far as one broker goes: plans, refusals, and what is so already.
     @Test
-    void shouldPlanAndRefuseMovesOfReplicas() throws IOException {
+    void shouldPlanAndRejectMovesOfReplicas() throws IOException {
         on("topic", "create", "orders", "--partitions", "2");
         CommandRun plan = on("topic", "reassign", "plan", "orders", "--to", "1");
         assertEquals(List.of("{\"version\":1,\"partitions\":[]}"), plan.outLines(), plan.describe());
@@ -367,13 +367,13 @@ class ClusterCommandsTest {
                 file,
                 "{\"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"replicas\":[9]},"
                         + "{\"topic\":\"orders\",\"partition\":1,\"replicas\":[1]}]}");
-        CommandRun refused = on("topic", "reassign", "start", "--plan", file.toString(), "--wait", "5");
-        assertEquals(1, refused.exitCode(), refused.describe());
-        assertTrue(refused.err().startsWith("a new replica needs a running broker: partition=orders-0"), refused.err());
+        CommandRun rejected = on("topic", "reassign", "start", "--plan", file.toString(), "--wait", "5");
+        assertEquals(1, rejected.exitCode(), rejected.describe());
+        assertTrue(rejected.err().startsWith("a new replica needs a running broker: partition=orders-0"), rejected.err());
         assertEquals(
                 List.of("partitions=2 changed=0 refused=1", "moved=2 underWay=0"),
-                refused.outLines(),
-                refused.describe());
+                rejected.outLines(),
+                rejected.describe());
         Files.writeString(file, "{\"partitions\":[17]}");
         assertOneLine(on("topic", "reassign", "start", "--plan", file.toString()), "the plan cannot be used");
         CommandRun usage = on("topic", "reassign", "start", "orders");

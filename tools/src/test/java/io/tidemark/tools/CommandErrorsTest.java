@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Every mistake of a user is answered by one line that says what, where and what to do, and by an exit code. */
 class CommandErrorsTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     // Wrong usage is 2, and the help is named.
     @Test
@@ -115,7 +115,7 @@ class CommandErrorsTest {
     // Missing and unusable files: 1, and nothing is left behind.
     @Test
     void shouldExplainFilesThatCannotBeUsed() throws IOException {
-        Path absent = folder.resolve("absent");
+        Path absent = directory.resolve("absent");
         assertFailure(
                 "tidemark demo: cannot read the input: file=" + absent
                         + ", cause=no such file or folder; name a text file with --input",
@@ -124,10 +124,10 @@ class CommandErrorsTest {
                 absent.toString());
         assertFailure("tidemark log dump: no such file or folder: path=" + absent, "log", "dump", absent.toString());
         assertFailure(
-                "tidemark log dump: no .log file in it or in its folders; name a broker's data folder: path=" + folder,
+                "tidemark log dump: no .log file in it or in its folders; name a broker's data folder: path=" + directory,
                 "log",
                 "dump",
-                folder.toString());
+                directory.toString());
         assertFailure(
                 "tidemark broker: cannot read the configuration: file=" + absent
                         + ", cause=no such file or folder; correct --config",
@@ -140,7 +140,7 @@ class CommandErrorsTest {
                 "demo",
                 "--json",
                 absent.resolve("r.json").toString());
-        Path full = Files.createDirectory(folder.resolve("full"));
+        Path full = Files.createDirectory(directory.resolve("full"));
         Files.writeString(full.resolve("something"), "x");
         assertFailure(
                 "tidemark demo: the folder is not empty: folder=" + full + "; name a new or empty folder",
@@ -159,27 +159,27 @@ class CommandErrorsTest {
     // The broker's own checks come through as one line.
     @Test
     void shouldPassOnWhatTheBrokerSaysOfItsConfiguration() throws IOException {
-        Path config = Files.writeString(folder.resolve("b.properties"), "broker.id=1\nnonsense=2\nport=http\n");
+        Path config = Files.writeString(directory.resolve("b.properties"), "broker.id=1\nnonsense=2\nport=http\n");
         CommandRun run = CommandRun.of(
                 "broker",
                 "--config",
                 config.toString(),
                 "--data",
-                folder.resolve("d").toString(),
+                directory.resolve("d").toString(),
                 "--coordination",
                 "local:");
         assertEquals(1, run.exitCode(), run.describe());
         assertOneLine(run);
         assertTrue(run.err().contains("unknown key: key=nonsense"), run.describe());
         assertTrue(run.err().contains("port must be a whole number: port=http"), run.describe());
-        assertFalse(Files.exists(folder.resolve("d")));
+        assertFalse(Files.exists(directory.resolve("d")));
     }
 
     // Asked for, the stack trace comes after the line.
     @Test
     void shouldShowTheStackTraceOnlyOnRequest() {
         CommandRun run =
-                CommandRun.of("log", "dump", "--debug", folder.resolve("absent").toString());
+                CommandRun.of("log", "dump", "--debug", directory.resolve("absent").toString());
         assertEquals(1, run.exitCode());
         assertTrue(run.err().contains("\tat io.tidemark.tools.verify.LogDump.print"), run.describe());
     }

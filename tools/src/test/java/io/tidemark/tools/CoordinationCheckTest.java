@@ -189,7 +189,7 @@ class CoordinationCheckTest {
     }
 
     @Test
-    void shouldRefuseWhatMakesNoSense() {
+    void shouldRejectWhatMakesNoSense() {
         assertEquals(2, CommandRun.of("coordination").exitCode());
         assertEquals(2, CommandRun.of("coordination", "check").exitCode());
         assertEquals(

@@ -86,8 +86,8 @@ class DemoSignalTest {
                 () -> children.stream().filter(ProcessHandle::isAlive).toList().toString());
     }
 
-    private static List<Path> entries(Path folder) throws IOException {
-        try (Stream<Path> found = Files.list(folder)) {
+    private static List<Path> entries(Path directory) throws IOException {
+        try (Stream<Path> found = Files.list(directory)) {
             return found.filter(path -> !path.getFileName().toString().startsWith("hsperfdata"))
                     .toList();
         }

@@ -66,7 +66,7 @@ class DemoTest {
             assertTrue(result.contains(field), field + " in " + result + run.describe());
         }
         assertTrue(run.out().endsWith("result: OK" + System.lineSeparator()), run.describe());
-        checkFolders(keep);
+        checkDirectories(keep);
     }
 
     // The same around an etcd of the run's own: nothing but the option differs.
@@ -99,14 +99,14 @@ class DemoTest {
         assertEquals(0, run.exitCode(), run.describe());
     }
 
-    private static void checkFolders(Path keep) throws IOException {
+    private static void checkDirectories(Path keep) throws IOException {
         List<Path> segments = new ArrayList<>();
         for (int broker = 1; broker <= 3; broker++) {
             long records = 0;
             for (int partition = 0; partition < 3; partition++) {
-                Path folder = keep.resolve("broker-" + broker).resolve("demo-" + partition);
-                records += countByKafka(folder);
-                segments.addAll(segments(folder));
+                Path directory = keep.resolve("broker-" + broker).resolve("demo-" + partition);
+                records += countByKafka(directory);
+                segments.addAll(segments(directory));
             }
             assertEquals(RECORDS, records, "broker " + broker);
         }
@@ -192,8 +192,8 @@ class DemoTest {
                 run.err().contains("tidemark demo: the coordination service does not answer: uri=zk://127.0.0.1:1/"),
                 run.describe());
         assertFalse(run.err().contains("\tat "), run.describe());
-        Matcher folder = Pattern.compile("folder (\\S+),").matcher(run.err());
-        assertTrue(folder.find(), run.describe());
-        assertFalse(Files.exists(Path.of(folder.group(1))), run.describe());
+        Matcher directory = Pattern.compile("folder (\\S+),").matcher(run.err());
+        assertTrue(directory.find(), run.describe());
+        assertFalse(Files.exists(Path.of(directory.group(1))), run.describe());
     }
 }

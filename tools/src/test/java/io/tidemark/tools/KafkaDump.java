@@ -64,8 +64,8 @@ final class KafkaDump {
 
     private static List<Path> snapshotsBeside(List<Path> segments) throws IOException {
         List<Path> snapshots = new ArrayList<>();
-        for (Path folder : segments.stream().map(Path::getParent).distinct().toList()) {
-            try (Stream<Path> files = Files.list(folder)) {
+        for (Path directory : segments.stream().map(Path::getParent).distinct().toList()) {
+            try (Stream<Path> files = Files.list(directory)) {
                 files.filter(file -> file.toString().endsWith(".snapshot")).forEach(snapshots::add);
             }
         }

@@ -184,7 +184,7 @@ class LogDumpCommandTest {
 
     // A data folder: each partition in it, and a total for each.
     @Test
-    void shouldShowAllPartitionsOfADataFolder() throws IOException {
+    void shouldShowAllPartitionsOfADataDirectory() throws IOException {
         TestSegment.at(0).batch(0, "x").write(root.resolve("orders-1"), 0);
         Files.createDirectory(root.resolve("no partition"));
 
@@ -219,7 +219,7 @@ class LogDumpCommandTest {
 
     // A file of another kind is named as what it is, not taken for a damaged segment.
     @Test
-    void shouldRefuseOtherFiles() throws IOException {
+    void shouldRejectOtherFiles() throws IOException {
         Path other = Files.writeString(first.resolveSibling("partition.metadata"), "version: 0\n");
 
         CommandRun run = CommandRun.of("log", "dump", other.toString());

@@ -106,7 +106,7 @@ class LogRecoverCommandTest {
 
     // What is no data folder is refused, and not made one.
     @Test
-    void shouldRefuseWhatIsNoDataFolder() {
+    void shouldRejectWhatIsNoDataDirectory() {
         Path missing = root.resolve("missing");
 
         CommandRun run = CommandRun.of("log", "recover", missing.toString());
@@ -118,7 +118,7 @@ class LogRecoverCommandTest {
 
     // A folder that a broker uses is left alone.
     @Test
-    void shouldRefuseAFolderInUse() {
+    void shouldRejectADirectoryInUse() {
         try (LogStore store = LogStore.open(root, LogStoreConfig.defaults())) {
             CommandRun run = CommandRun.of("log", "recover", root.toString());
 

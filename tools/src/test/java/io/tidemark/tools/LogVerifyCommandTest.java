@@ -51,12 +51,12 @@ class LogVerifyCommandTest {
 
     /** Does something to a file. */
     @FunctionalInterface
-    private interface Damage {
+    private interface Corruption {
         void to(Path file) throws IOException;
     }
 
     @BeforeEach
-    void writeFolder() {
+    void writeDirectory() {
         data = root.resolve("data");
         orders = data.resolve("orders-0");
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
@@ -79,24 +79,24 @@ class LogVerifyCommandTest {
         log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), epoch);
     }
 
-    private static CommandRun verify(Path folder, String... more) {
-        String[] args = Stream.concat(Stream.of("log", "verify", folder.toString()), Stream.of(more))
+    private static CommandRun verify(Path directory, String... more) {
+        String[] args = Stream.concat(Stream.of("log", "verify", directory.toString()), Stream.of(more))
                 .toArray(String[]::new);
         return CommandRun.of(args);
     }
 
-    private static void assertSilent(Path folder) {
-        CommandRun run = verify(folder);
+    private static void assertSilent(Path directory) {
+        CommandRun run = verify(directory);
         assertEquals(0, run.exitCode(), run.describe());
         assertEquals("", run.out(), run.describe());
         assertEquals("", run.err(), run.describe());
     }
 
-    private void assertFound(String file, String what, Damage damage) throws IOException {
+    private void assertFound(String file, String what, Corruption corruption) throws IOException {
         Path copy = root.resolve("damaged");
         copy(data, copy);
         Path damaged = copy.resolve(file);
-        damage.to(damaged);
+        corruption.to(damaged);
         CommandRun run = verify(copy);
         assertEquals(1, run.exitCode(), what + "\n" + run.describe());
         assertTrue(
@@ -120,8 +120,8 @@ class LogVerifyCommandTest {
         }
     }
 
-    private static void deleteAll(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void deleteAll(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -138,7 +138,7 @@ class LogVerifyCommandTest {
         }
     }
 
-    private static Damage change(int position, int... bytes) {
+    private static Corruption change(int position, int... bytes) {
         return file -> {
             byte[] content = Files.readAllBytes(file);
             int at = position < 0 ? content.length + position : position;
@@ -149,7 +149,7 @@ class LogVerifyCommandTest {
         };
     }
 
-    private static Damage flip(int position) {
+    private static Corruption flip(int position) {
         return file -> {
             byte[] content = Files.readAllBytes(file);
             content[position] ^= 4;
@@ -157,7 +157,7 @@ class LogVerifyCommandTest {
         };
     }
 
-    private static Damage replace(String from, String to) {
+    private static Corruption replace(String from, String to) {
         return file -> {
             String text = Files.readString(file);
             assertTrue(text.contains(from), text);
@@ -165,14 +165,14 @@ class LogVerifyCommandTest {
         };
     }
 
-    private static Damage cutBy(int bytes) {
+    private static Corruption cutBy(int bytes) {
         return file -> {
             byte[] content = Files.readAllBytes(file);
             Files.write(file, Arrays.copyOf(content, content.length - bytes));
         };
     }
 
-    private static Damage state(String from, String to) {
+    private static Corruption state(String from, String to) {
         return file -> {
             String text = Files.readString(file);
             assertTrue(text.contains(from), text);
@@ -187,7 +187,7 @@ class LogVerifyCommandTest {
     }
 
     /** Changes a field of the header of the second batch; only base offset and epoch are outside of the checksum. */
-    private static Damage inSecondBatch(int field, byte[] bytes) {
+    private static Corruption inSecondBatch(int field, byte[] bytes) {
         return file -> {
             ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(file));
             int second = 12 + content.getInt(8);
@@ -201,7 +201,7 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldBeSilentAboutHealthyFolders() throws IOException {
+    void shouldBeSilentAboutHealthyDirectories() throws IOException {
         assertSilent(data);
         assertSilent(orders);
         Files.move(orders, root.resolve("orders-0"));
@@ -239,7 +239,7 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldFindDamagedBatches() throws IOException {
+    void shouldFindCorruptBatches() throws IOException {
         assertFound(segment(1, ".log"), "batch checksum mismatch", flip(100));
         assertFound(segment(-1, ".log"), "damage: no batch where one should begin", cutBy(5));
         assertFound(segment(-1, ".log"), "damage: no batch where one should begin", inSecondBatch(8, new byte[] {9}));
@@ -304,7 +304,7 @@ class LogVerifyCommandTest {
 
     // All of the damage is found, not only the first.
     @Test
-    void shouldGoOnBehindADamagedBatch() throws IOException {
+    void shouldGoOnBehindACorruptBatch() throws IOException {
         change(80, 1, 2, 3).to(data.resolve(segment(0, ".log")));
         flip(100).to(data.resolve(segment(2, ".log")));
         flip(8).to(data.resolve(segment(2, ".index")));
@@ -468,7 +468,7 @@ class LogVerifyCommandTest {
     }
 
     /** Changes a byte of a summary and makes its checksum right again. */
-    private static Damage summary(int position, int value) {
+    private static Corruption summary(int position, int value) {
         return file -> {
             byte[] content = Files.readAllBytes(file);
             assertTrue(content[position] != value, "the byte is so already");
@@ -538,9 +538,9 @@ class LogVerifyCommandTest {
         assertFound("users-0", "the folder of a log is missing", LogVerifyCommandTest::deleteUnchecked);
     }
 
-    private static void deleteUnchecked(Path folder) {
+    private static void deleteUnchecked(Path directory) {
         try {
-            deleteAll(folder);
+            deleteAll(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -583,7 +583,7 @@ class LogVerifyCommandTest {
 
     // What later versions added: the broker would refuse such a file, or not believe the marker.
     @Test
-    void shouldFindAnImpossibleLife() throws IOException {
+    void shouldFindAnImpossibleIncarnation() throws IOException {
         String file = "tidemark.properties";
         assertFound(file, "field=run, stored=x", state("run=", "run=x"));
         assertFound(
@@ -607,7 +607,7 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldRefuseAFolderInUse() throws IOException {
+    void shouldRejectADirectoryInUse() throws IOException {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertEquals(3, store.existing().size());
             CommandRun run = verify(data);
@@ -619,7 +619,7 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNoFolderOfLogs() throws IOException {
+    void shouldRejectWhatIsNoDirectoryOfLogs() throws IOException {
         CommandRun absent = verify(root.resolve("absent"));
         assertEquals(1, absent.exitCode());
         assertTrue(absent.err().contains("no such folder"), absent.describe());

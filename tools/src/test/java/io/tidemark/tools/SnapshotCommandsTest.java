@@ -30,7 +30,7 @@ class SnapshotCommandsTest {
     private Path snapshot = Path.of("");
 
     @BeforeEach
-    void writeFolder() {
+    void writeDirectory() {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             Log log = store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), LogConfig.defaults());
             for (int i = 0; i < BATCHES; i++) {

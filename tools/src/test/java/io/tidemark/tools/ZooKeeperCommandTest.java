@@ -24,17 +24,17 @@ class ZooKeeperCommandTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     @Test
     void shouldServeUntilItIsAskedToEnd() throws Exception {
-        Path data = Files.createDirectory(folder.resolve("data"));
+        Path data = Files.createDirectory(directory.resolve("data"));
         ChildProcess server = ChildProcess.start(new ChildProcess.Command(
                 "zookeeper",
                 Tidemark.class,
                 List.of("-Xmx128m"),
                 List.of("zookeeper", "--data", data.toString()),
-                folder.resolve("zookeeper.log")));
+                directory.resolve("zookeeper.log")));
         try {
             String address = server.awaitLine(ZooKeeperCommand.READY, TIMEOUT);
             URI uri = URI.create("zk://" + address + "/somewhere");

@@ -27,15 +27,15 @@ final class Journal implements AutoCloseable {
     /** The file may grow to this many times its snapshot. */
     private static final int GROWTH_MAX = 4;
 
-    private final StoreFolder folder;
+    private final StoreDirectory folder;
     private final long compactionSizeBytes;
     private JournalReader.Recovered recovered = new JournalReader.Recovered(new TreeMap<>(), 0, 0);
-    private StoreFolder.@Nullable Output output;
+    private StoreDirectory.@Nullable Output output;
     private long frames;
     private long sizeBytes;
     private long snapshotSizeBytes;
 
-    private Journal(StoreFolder folder, long compactionSizeBytes) {
+    private Journal(StoreDirectory folder, long compactionSizeBytes) {
         this.folder = folder;
         this.compactionSizeBytes = compactionSizeBytes;
     }
@@ -49,7 +49,7 @@ final class Journal implements AutoCloseable {
      * @return the journal
      * @throws CoordinationException if the folder is in use, damaged, or cannot be read or written
      */
-    static Journal open(StoreFolder folder, long compactionSizeBytes) {
+    static Journal open(StoreDirectory folder, long compactionSizeBytes) {
         Journal journal = new Journal(folder, compactionSizeBytes);
         try {
             journal.begin();
@@ -125,8 +125,8 @@ final class Journal implements AutoCloseable {
      * @throws IOException if it is not certain that it is durable
      */
     void compact(long revision, Collection<Entry> entries) throws IOException {
-        StoreFolder.Output next = folder.create(NEXT_FILE);
-        StoreFolder.Output last = output;
+        StoreDirectory.Output next = folder.create(NEXT_FILE);
+        StoreDirectory.Output last = output;
         output = next;
         if (last != null) {
             last.close();
@@ -159,7 +159,7 @@ final class Journal implements AutoCloseable {
                 .array();
     }
 
-    private void write(StoreFolder.Output to, JournalFrame.Kind kind, long revision, Collection<Change> changes)
+    private void write(StoreDirectory.Output to, JournalFrame.Kind kind, long revision, Collection<Change> changes)
             throws IOException {
         List<Change> kept = changes.stream().filter(Journal::isKept).toList();
         byte[] bytes = new JournalFrame(kind, frames, revision, recovered.openings(), kept).encode();
@@ -173,8 +173,8 @@ final class Journal implements AutoCloseable {
                 || put.entry().ownerSessionId().isEmpty();
     }
 
-    private StoreFolder.Output requireOutput() {
-        StoreFolder.Output current = output;
+    private StoreDirectory.Output requireOutput() {
+        StoreDirectory.Output current = output;
         if (current == null) {
             throw new IllegalStateException("the journal is closed: folder=" + folder.path());
         }
@@ -184,7 +184,7 @@ final class Journal implements AutoCloseable {
     /** Closes the file and gives the folder up; what was not appended is not saved. */
     @Override
     public void close() throws IOException {
-        StoreFolder.Output last = output;
+        StoreDirectory.Output last = output;
         output = null;
         try {
             if (last != null) {

@@ -51,7 +51,7 @@ final class JournalReader {
 
     private Recovered read() {
         if (content.capacity() < JournalFrame.FILE_HEADER_SIZE_BYTES || content.getLong(0) != JournalFrame.FILE_MAGIC) {
-            throw damage(0, "it does not begin as a journal of this version");
+            throw corruption(0, "it does not begin as a journal of this version");
         }
         int position = JournalFrame.FILE_HEADER_SIZE_BYTES;
         long number = 0;
@@ -65,7 +65,7 @@ final class JournalReader {
             number++;
         }
         if (!snapshotEnded) {
-            throw damage(position, "its snapshot is not complete");
+            throw corruption(position, "its snapshot is not complete");
         }
         return new Recovered(entries, revision, openings);
     }
@@ -80,7 +80,7 @@ final class JournalReader {
             if (holdsUnwrittenSector(position) && !isFrameBehind(position)) {
                 return -1;
             }
-            throw damage(position, "the header of a frame is wrong: frame=" + number);
+            throw corruption(position, "the header of a frame is wrong: frame=" + number);
         }
         int payloadSize = content.getInt(position + JournalFrame.PAYLOAD_SIZE_OFFSET);
         if (payloadSize > left - JournalFrame.HEADER_SIZE_BYTES) {
@@ -94,7 +94,7 @@ final class JournalReader {
             if (end == content.capacity() && holdsUnwrittenSector(position)) {
                 return -1;
             }
-            throw damage(
+            throw corruption(
                     position,
                     "the checksum of a frame is wrong: frame=" + number + ", expected=0x"
                             + Integer.toHexString(expected) + ", actual=0x" + Integer.toHexString(actual));
@@ -146,11 +146,11 @@ final class JournalReader {
             int from = position + JournalFrame.HEADER_SIZE_BYTES;
             frame = JournalFrame.decode(number, content.slice(from, end - from));
         } catch (IllegalArgumentException senseless) {
-            throw damage(position, "frame=" + number + ": " + senseless.getMessage());
+            throw corruption(position, "frame=" + number + ": " + senseless.getMessage());
         }
         boolean commits = frame.kind() == JournalFrame.Kind.COMMITS;
         if (commits != snapshotEnded || frame.revision() < revision) {
-            throw damage(
+            throw corruption(
                     position,
                     "a frame is out of order: frame=" + number + ", kind=" + frame.kind() + ", revision="
                             + frame.revision() + ", revisionBefore=" + revision);
@@ -167,7 +167,7 @@ final class JournalReader {
         }
     }
 
-    private CoordinationException damage(int position, String what) {
+    private CoordinationException corruption(int position, String what) {
         return new CoordinationException("the journal of a local: store is damaged: " + what + ", file=" + file
                 + ", position=" + position + ", sizeBytes=" + content.capacity()
                 + "; nothing was changed: restore the folder from a backup, or begin anew with an empty one");

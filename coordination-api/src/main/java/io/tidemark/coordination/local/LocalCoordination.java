@@ -141,8 +141,8 @@ final class LocalCoordination implements Coordination {
             } else {
                 after.add(() -> result.fail(unknown));
             }
-        } catch (SessionExpiredException | TooLargeException refused) {
-            after.add(() -> result.fail(refused));
+        } catch (SessionExpiredException | TooLargeException rejected) {
+            after.add(() -> result.fail(rejected));
         }
     }
 

@@ -69,7 +69,7 @@ public final class LocalStore implements AutoCloseable {
         this.place = "memory";
     }
 
-    private LocalStore(LongSupplier clock, boolean ownThread, StoreFolder folder, DurableLimits limits) {
+    private LocalStore(LongSupplier clock, boolean ownThread, StoreDirectory folder, DurableLimits limits) {
         Journal opened = Journal.open(folder, limits.compactionSizeBytes());
         state.restore(opened.recovered().entries().values(), opened.recovered().revision());
         this.clock = clock;
@@ -120,7 +120,7 @@ public final class LocalStore implements AutoCloseable {
      *     written
      */
     public static LocalStore open(Path folder) {
-        return open(SystemSeam.nanoClock(), true, new DiskFolder(folder), DurableLimits.DEFAULTS);
+        return open(SystemSeam.nanoClock(), true, new DiskDirectory(folder), DurableLimits.DEFAULTS);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class LocalStore implements AutoCloseable {
      * @param limits how large it may be
      * @return the store, to be closed by the caller
      */
-    static LocalStore open(LongSupplier clock, boolean ownThread, StoreFolder folder, DurableLimits limits) {
+    static LocalStore open(LongSupplier clock, boolean ownThread, StoreDirectory folder, DurableLimits limits) {
         LocalStore store = new LocalStore(clock, ownThread, folder, limits);
         if (store.journal != null) {
             store.journal.start();

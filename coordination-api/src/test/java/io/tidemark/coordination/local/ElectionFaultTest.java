@@ -154,7 +154,7 @@ final class ElectionFaultTest {
     // A candidate withdraws at each moment of its try, while results are on their way to it.
     @ParameterizedTest
     @EnumSource
-    void shouldWithdrawWhileATryIsUnderWay(LeaderElection.Mode mode) {
+    void shouldWithdrawWhileATryIsInFlight(LeaderElection.Mode mode) {
         for (int moment = 0; moment <= 12; moment++) {
             try (ElectionBench bench = new ElectionBench(mode)) {
                 Coordination other = bench.connect();

@@ -42,14 +42,14 @@ final class JournalTest {
 
     /** A store that writes to a journal, and what it knows to be durable. */
     private static final class Writer {
-        private final StoreFolder folder;
+        private final StoreDirectory folder;
         private final TreeMap<String, Entry> state = new TreeMap<>();
         private final TreeMap<String, Entry> attempted = new TreeMap<>();
         private Map<String, String> durable = new TreeMap<>();
         private long durableRevision;
         private int compactions;
 
-        Writer(StoreFolder folder) {
+        Writer(StoreDirectory folder) {
             this.folder = folder;
         }
 
@@ -100,12 +100,12 @@ final class JournalTest {
     // grows.
     @Test
     void shouldFindWhatWasDurableAfterACrashAtEveryStep() throws Exception {
-        FaultyFolder whole = FaultyFolder.working();
+        FaultyDirectory whole = FaultyDirectory.working();
         Writer complete = new Writer(whole);
         complete.run();
         assertTrue(complete.compactions > 1, "compactions=" + complete.compactions);
         for (long step = 0; step < whole.steps(); step++) {
-            FaultyFolder folder = FaultyFolder.crashingAt(step);
+            FaultyDirectory folder = FaultyDirectory.crashingAt(step);
             Writer writer = new Writer(folder);
             assertThrows(Exception.class, writer::run, "step=" + step);
             assertEquals(0, folder.openOutputs(), "step=" + step);
@@ -114,7 +114,7 @@ final class JournalTest {
         }
     }
 
-    private static void checkFound(Writer writer, FaultyFolder left, String when) throws IOException {
+    private static void checkFound(Writer writer, FaultyDirectory left, String when) throws IOException {
         try (Journal journal = Journal.open(left, COMPACTION_SIZE_BYTES)) {
             Map<String, String> found = texts(journal.recovered().entries());
             assertTrue(
@@ -130,7 +130,7 @@ final class JournalTest {
         byte[] content = journalOfThree();
         byte[] torn = Arrays.copyOf(content, content.length - 1);
         for (long step = 0; step < 2_000; step++) {
-            FaultyFolder folder = FaultyFolder.crashingAt(step);
+            FaultyDirectory folder = FaultyDirectory.crashingAt(step);
             folder.put(Journal.FILE, torn);
             boolean opened = opens(folder);
             Map<String, String> killed = found(folder.afterKill());
@@ -143,7 +143,7 @@ final class JournalTest {
         throw new AssertionError("the opening takes more steps than the test allows");
     }
 
-    private static boolean opens(FaultyFolder folder) throws IOException {
+    private static boolean opens(FaultyDirectory folder) throws IOException {
         try (Journal journal = Journal.open(folder, COMPACTION_SIZE_BYTES)) {
             return journal.recovered().revision() > 0;
         } catch (CoordinationException crashed) {
@@ -152,7 +152,7 @@ final class JournalTest {
         }
     }
 
-    private static Map<String, String> found(FaultyFolder folder) throws IOException {
+    private static Map<String, String> found(FaultyDirectory folder) throws IOException {
         try (Journal journal = Journal.open(folder, COMPACTION_SIZE_BYTES)) {
             return texts(journal.recovered().entries());
         }
@@ -160,7 +160,7 @@ final class JournalTest {
 
     /** A journal of a snapshot and three commits. */
     private static byte[] journalOfThree() throws IOException {
-        FaultyFolder folder = FaultyFolder.working();
+        FaultyDirectory folder = FaultyDirectory.working();
         try (Journal journal = Journal.open(folder, 1 << 20)) {
             for (int i = 2; i < 5; i++) {
                 journal.append(i, List.of(put("/key/" + i, "value " + i, i, OptionalLong.empty())));
@@ -169,17 +169,17 @@ final class JournalTest {
         return Objects.requireNonNull(folder.read(Journal.FILE));
     }
 
-    private static CoordinationException refused(byte[] content) {
-        FaultyFolder folder = FaultyFolder.working();
+    private static CoordinationException rejected(byte[] content) {
+        FaultyDirectory folder = FaultyDirectory.working();
         folder.put(Journal.FILE, content);
-        CoordinationException damage = assertThrows(
+        CoordinationException corruption = assertThrows(
                 CoordinationException.class, () -> Journal.open(folder, 1 << 20).close());
         assertFalse(folder.isLocked(), "a refused folder is given up");
         assertTrue(Arrays.equals(content, readBack(folder)), "a refused folder is left as it is");
-        return damage;
+        return corruption;
     }
 
-    private static byte[] readBack(FaultyFolder folder) {
+    private static byte[] readBack(FaultyDirectory folder) {
         try {
             return Objects.requireNonNull(folder.read(Journal.FILE));
         } catch (IOException failed) {
@@ -195,7 +195,7 @@ final class JournalTest {
             for (int bit = 0; bit < Byte.SIZE; bit++) {
                 byte[] damaged = content.clone();
                 damaged[at] ^= (byte) (1 << bit);
-                String text = String.valueOf(refused(damaged).getMessage());
+                String text = String.valueOf(rejected(damaged).getMessage());
                 assertTrue(text.startsWith("the journal of a local: store is damaged: "), text);
                 assertTrue(text.contains("file=/faulty/coordination.journal, position="), text);
             }
@@ -206,7 +206,7 @@ final class JournalTest {
     void shouldSayWhereTheDamageIsAndWhatToDo() throws Exception {
         byte[] content = journalOfThree();
         content[content.length - 1] ^= 1;
-        String text = String.valueOf(refused(content).getMessage());
+        String text = String.valueOf(rejected(content).getMessage());
         assertTrue(
                 text.matches("the journal of a local: store is damaged: the checksum of a frame is wrong: frame=3,"
                         + " expected=0x[0-9a-f]+, actual=0x[0-9a-f]+, file=/faulty/coordination.journal,"
@@ -221,13 +221,13 @@ final class JournalTest {
         byte[] content = journalOfThree();
         int snapshotEnd = JournalFrame.FILE_HEADER_SIZE_BYTES + JournalFrame.HEADER_SIZE_BYTES + 17;
         for (int size = snapshotEnd; size < content.length; size++) {
-            FaultyFolder folder = FaultyFolder.working();
+            FaultyDirectory folder = FaultyDirectory.working();
             folder.put(Journal.FILE, Arrays.copyOf(content, size));
             int whole = (size - snapshotEnd) * 3 / (content.length - snapshotEnd);
             assertEquals(whole, found(folder).size(), "size=" + size);
         }
         for (int size = 0; size < snapshotEnd; size++) {
-            refused(Arrays.copyOf(content, size));
+            rejected(Arrays.copyOf(content, size));
         }
     }
 
@@ -235,17 +235,17 @@ final class JournalTest {
     @Test
     void shouldCutATailThatWasNeverWritten() throws Exception {
         byte[] content = journalOfThree();
-        FaultyFolder longer = FaultyFolder.working();
+        FaultyDirectory longer = FaultyDirectory.working();
         longer.put(Journal.FILE, Arrays.copyOf(content, content.length + 700));
         assertEquals(3, found(longer).size());
-        FaultyFolder folder = FaultyFolder.working();
+        FaultyDirectory folder = FaultyDirectory.working();
         try (Journal journal = Journal.open(folder, 1 << 20)) {
             journal.append(2, List.of(put("/small", "s", 2, OptionalLong.empty())));
             journal.append(3, List.of(put("/large", "l".repeat(2_000), 3, OptionalLong.empty())));
         }
         byte[] hole = Objects.requireNonNull(folder.read(Journal.FILE));
         Arrays.fill(hole, 512, 1024, (byte) 0);
-        FaultyFolder half = FaultyFolder.working();
+        FaultyDirectory half = FaultyDirectory.working();
         half.put(Journal.FILE, hole);
         assertEquals(Set.of("/small"), found(half).keySet());
     }
@@ -258,14 +258,14 @@ final class JournalTest {
         int frame = (content.length - snapshotEnd) / 3;
         Arrays.fill(content, snapshotEnd, snapshotEnd + frame, (byte) 0);
         assertTrue(
-                String.valueOf(refused(content).getMessage()).contains("position=" + snapshotEnd + ","),
+                String.valueOf(rejected(content).getMessage()).contains("position=" + snapshotEnd + ","),
                 "the position of the hole");
     }
 
     // A file that is left from an interrupted compaction counts for nothing.
     @Test
     void shouldIgnoreAnUnfinishedNextFile() throws Exception {
-        FaultyFolder folder = FaultyFolder.working();
+        FaultyDirectory folder = FaultyDirectory.working();
         folder.put(Journal.FILE, journalOfThree());
         folder.put(Journal.NEXT_FILE, new byte[] {1, 2, 3});
         assertEquals(3, found(folder).size());
@@ -291,7 +291,7 @@ final class JournalTest {
     // Snapshots of more than one frame are read back whole.
     @Test
     void shouldReadALargeSnapshot() throws Exception {
-        FaultyFolder folder = FaultyFolder.working();
+        FaultyDirectory folder = FaultyDirectory.working();
         TreeMap<String, Entry> large = new TreeMap<>();
         for (int i = 0; i < 10; i++) {
             Change.Put put = (Change.Put) put("/k" + i, "x".repeat(100_000), 1, OptionalLong.empty());

@@ -13,6 +13,6 @@ final class LocalDurableContractTest extends CoordinationContract implements Hos
 
     @Override
     protected CoordinationFixture openFixture() {
-        return LocalFixture.durable(new DiskFolder(folder));
+        return LocalFixture.durable(new DiskDirectory(folder));
     }
 }

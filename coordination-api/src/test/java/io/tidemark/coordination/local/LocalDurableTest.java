@@ -47,7 +47,7 @@ final class LocalDurableTest {
         return Coordinations.open(folder.resolve("c").toUri().toString().replace("file:", "local:"), DIRECT);
     }
 
-    private static LocalStore open(FaultyFolder at) {
+    private static LocalStore open(FaultyDirectory at) {
         return LocalStore.open(new VirtualClock(), false, at, LIMITS);
     }
 
@@ -95,31 +95,31 @@ final class LocalDurableTest {
     }
 
     @Test
-    void shouldRefuseAFolderThatIsInUse() {
+    void shouldRejectADirectoryThatIsInUse() {
         try (Coordination first = openDisk()) {
-            CoordinationException refused = assertThrows(CoordinationException.class, this::openDisk);
+            CoordinationException rejected = assertThrows(CoordinationException.class, this::openDisk);
             assertEquals(
                     "the folder of a local: store is in use: folder=" + folder.resolve("c")
                             + "; only one process may have it open: end the other one, give this one a folder of its"
                             + " own, or use a coordination server for several",
-                    refused.getMessage());
+                    rejected.getMessage());
             committed(first.commit(put("/still", 1)));
         }
         openDisk().close();
     }
 
     @Test
-    void shouldRefuseWhatIsNoFolder() throws Exception {
+    void shouldRejectWhatIsNoDirectory() throws Exception {
         Path file = Files.writeString(folder.resolve("c"), "a file");
-        CoordinationException refused = assertThrows(CoordinationException.class, this::openDisk);
+        CoordinationException rejected = assertThrows(CoordinationException.class, this::openDisk);
         assertTrue(
-                String.valueOf(refused.getMessage())
+                String.valueOf(rejected.getMessage())
                         .startsWith("the folder of a local: store cannot be opened: folder=" + file + ", reason="),
-                refused.getMessage());
+                rejected.getMessage());
     }
 
     @Test
-    void shouldNameADamagedFile() throws Exception {
+    void shouldNameACorruptFile() throws Exception {
         try (Coordination client = openDisk()) {
             committed(client.commit(put("/a", 1)));
         }
@@ -128,22 +128,22 @@ final class LocalDurableTest {
         bytes[20] ^= 1;
         Files.write(journal, bytes);
         for (int i = 0; i < 2; i++) {
-            CoordinationException refused = assertThrows(CoordinationException.class, this::openDisk);
+            CoordinationException rejected = assertThrows(CoordinationException.class, this::openDisk);
             assertTrue(
-                    String.valueOf(refused.getMessage()).contains("file=" + journal + ", position=8,"),
-                    refused.getMessage());
+                    String.valueOf(rejected.getMessage()).contains("file=" + journal + ", position=8,"),
+                    rejected.getMessage());
         }
     }
 
     @Test
-    void shouldRefusePathsThatAreNotAbsolute() {
+    void shouldRejectPathsThatAreNotAbsolute() {
         for (String uri : List.of("local:folder", "local:./folder", "local://host/folder", "local:/", "local:/a?b")) {
-            IllegalArgumentException refused =
+            IllegalArgumentException rejected =
                     assertThrows(IllegalArgumentException.class, () -> Coordinations.open(uri, DIRECT));
             assertEquals(
                     "a local: store is in memory or in a folder with an absolute path: uri=" + uri
                             + "; write local: or such as local:/var/lib/tidemark/coordination",
-                    refused.getMessage());
+                    rejected.getMessage());
         }
     }
 
@@ -151,16 +151,16 @@ final class LocalDurableTest {
     // there.
     @Test
     void shouldKeepWhatWasAcknowledgedAfterACrash() {
-        FaultyFolder whole = FaultyFolder.working();
+        FaultyDirectory whole = FaultyDirectory.working();
         Map<String, Version> all = new TreeMap<>();
         assertEquals(12, run(whole, all).size());
         long steps = whole.steps();
         // Every byte is tried in JournalTest; here every 37th step, which all kinds of steps are among.
         for (long step = 1; step < steps; step += 37) {
-            FaultyFolder crashing = FaultyFolder.crashingAt(step);
+            FaultyDirectory crashing = FaultyDirectory.crashingAt(step);
             Map<String, Version> acknowledged = new TreeMap<>();
             List<Throwable> ends = run(crashing, acknowledged);
-            for (FaultyFolder left : List.of(crashing.afterKill(), crashing.afterPowerFailure())) {
+            for (FaultyDirectory left : List.of(crashing.afterKill(), crashing.afterPowerFailure())) {
                 String when = "step=" + step + ", ends=" + ends;
                 try (LocalStore store = open(left);
                         Coordination client = store.connect(DIRECT)) {
@@ -178,7 +178,7 @@ final class LocalDurableTest {
     }
 
     /** Commits one after the other until the folder crashes; gives how each call ended. */
-    private static List<Throwable> run(FaultyFolder at, Map<String, Version> acknowledged) {
+    private static List<Throwable> run(FaultyDirectory at, Map<String, Version> acknowledged) {
         List<Throwable> ends = new ArrayList<>();
         try (LocalStore store = open(at);
                 Coordination client = store.connect(DIRECT)) {
@@ -201,7 +201,7 @@ final class LocalDurableTest {
     // The disk fails: the write on its way is unknown, sessions end, watches are stale, everything later fails.
     @Test
     void shouldFailForGoodAfterAFailedWrite() {
-        FaultyFolder disk = FaultyFolder.working();
+        FaultyDirectory disk = FaultyDirectory.working();
         try (LocalStore store = open(disk);
                 Coordination client = store.connect(DIRECT)) {
             Session session = Await.value(client.openSession(TTL));
@@ -225,7 +225,7 @@ final class LocalDurableTest {
     // Many writers: their commits share forces, and the journal does not grow without end.
     @Test
     void shouldGroupCommitsAndBoundTheJournal() throws Exception {
-        FaultyFolder disk = FaultyFolder.working();
+        FaultyDirectory disk = FaultyDirectory.working();
         List<CompletionStage<TxnResult>> commits = new ArrayList<>();
         try (LocalStore store = open(disk);
                 Coordination client = store.connect(DIRECT)) {
@@ -247,8 +247,8 @@ final class LocalDurableTest {
     }
 
     @Test
-    void shouldRefuseToGrowBeyondItsLimit() {
-        try (LocalStore store = open(FaultyFolder.working());
+    void shouldRejectToGrowBeyondItsLimit() {
+        try (LocalStore store = open(FaultyDirectory.working());
                 Coordination client = store.connect(DIRECT)) {
             committed(client.commit(put("/a", 9_996)));
             TooLargeException full = Await.failure(TooLargeException.class, client.commit(put("/bb", 0)));

@@ -36,7 +36,7 @@ final class LocalFixture implements CoordinationFixture {
     }
 
     /** In a folder; time stands still but for passTime. */
-    static LocalFixture durable(StoreFolder folder) {
+    static LocalFixture durable(StoreDirectory folder) {
         VirtualClock clock = new VirtualClock();
         LocalStore.DurableLimits limits = new LocalStore.DurableLimits(1L << 28, 16 * 1024);
         return virtual(LocalStore.open(clock, false, folder, limits), clock);

@@ -174,7 +174,7 @@ final class LocalStoreTest {
     }
 
     @Test
-    void shouldRefuseFaultsOnForeignClients() {
+    void shouldRejectFaultsOnForeignClients() {
         try (LocalStore store = LocalStore.create(clock);
                 LocalStore other = LocalStore.create(clock);
                 Coordination client = other.connect(config())) {

@@ -93,11 +93,11 @@ final class TlsMaterialTest {
                 key(TlsStore.of(open)).getEncoded(),
                 key(TlsStore.of(file, Secret.of(HIDDEN))).getEncoded());
         for (TlsStore closed : new TlsStore[] {TlsStore.of(file), TlsStore.of(file, Secret.of("wrong-" + HIDDEN))}) {
-            CoordinationException refused = assertThrows(
+            CoordinationException rejected = assertThrows(
                     CoordinationException.class,
                     () -> TlsMaterial.read(TlsConfig.ofJdkTrust().withKey(closed)));
-            assertTrue(String.valueOf(refused.getMessage()).contains("protected.pem"), refused.getMessage());
-            assertTrue(!causes(refused).contains(HIDDEN), causes(refused));
+            assertTrue(String.valueOf(rejected.getMessage()).contains("protected.pem"), rejected.getMessage());
+            assertTrue(!causes(rejected).contains(HIDDEN), causes(rejected));
         }
     }
 
@@ -136,9 +136,9 @@ final class TlsMaterialTest {
     void shouldTellHowToConvertAnOldKey() throws Exception {
         String old = Files.readString(identity.bothPem()).replace("PRIVATE KEY", "EC PRIVATE KEY");
         Path file = Files.writeString(folder.resolve("old.pem"), old);
-        CoordinationException refused = assertThrows(
+        CoordinationException rejected = assertThrows(
                 CoordinationException.class,
                 () -> TlsMaterial.read(TlsConfig.ofJdkTrust().withKey(TlsStore.of(file))));
-        assertTrue(causes(refused).contains("openssl pkcs8 -topk8"), causes(refused));
+        assertTrue(causes(rejected).contains("openssl pkcs8 -topk8"), causes(rejected));
     }
 }

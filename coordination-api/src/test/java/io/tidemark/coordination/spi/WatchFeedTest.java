@@ -162,7 +162,7 @@ final class WatchFeedTest {
     }
 
     @Test
-    void shouldRefuseChangesBeforeTheFirstSnapshot() {
+    void shouldRejectChangesBeforeTheFirstSnapshot() {
         WatchFeed feed = feed(telling);
         List<Change> early = List.of(put("a", 1, 1));
         assertThrows(IllegalStateException.class, () -> feed.changes(early, 1));

@@ -169,8 +169,8 @@ final class EtcdCall<T> {
      *
      * @param status the verdict
      */
-    void failRefused(Status status) {
-        fail(EtcdErrors.refused(status, what.toString(), servers));
+    void failRejected(Status status) {
+        fail(EtcdErrors.rejected(status, what.toString(), servers));
     }
 
     /** Ends the call after an exceeded limit, which leaves the outcome of a write unknown. */
@@ -180,7 +180,7 @@ final class EtcdCall<T> {
                     + EtcdErrors.verdict(status) + ", " + where()
                     + "; if the database is full, compact and defragment it, then run 'etcdctl alarm disarm'"));
         } else {
-            failRefused(status);
+            failRejected(status);
         }
     }
 

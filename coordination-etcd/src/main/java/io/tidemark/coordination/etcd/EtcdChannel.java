@@ -151,16 +151,16 @@ final class EtcdChannel {
         }
 
         /** Begins to send, with room for some answers. */
-        void start(Q request, int answers, boolean more) {
+        void start(Q request, int replies, boolean more) {
             call.start(this, headers());
-            call.request(answers);
+            call.request(replies);
             call.sendMessage(request);
             if (!more) {
                 call.halfClose();
             }
         }
 
-        void nextAnswer() {
+        void nextReply() {
             call.request(1);
         }
 
@@ -221,7 +221,7 @@ final class EtcdChannel {
             loop.execute(() -> {
                 receiver.onAnswer(message);
                 // One at a time: what the loop has not taken yet is held back at the member.
-                nextAnswer();
+                nextReply();
             });
         }
 

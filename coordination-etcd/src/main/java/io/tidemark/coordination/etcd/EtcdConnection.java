@@ -271,16 +271,16 @@ final class EtcdConnection {
     private void denied(CoordinationException cause) {
         dropChannel();
         state = State.IDLE;
-        refuseWaiting(cause);
+        rejectWaiting(cause);
         for (Listener listener : List.copyOf(listeners)) {
             listener.onDenied(cause);
         }
     }
 
-    private void refuseWaiting(CoordinationException cause) {
-        List<Waiting> refused = new ArrayList<>(waiting);
+    private void rejectWaiting(CoordinationException cause) {
+        List<Waiting> rejected = new ArrayList<>(waiting);
         waiting.clear();
-        for (Waiting each : refused) {
+        for (Waiting each : rejected) {
             each.refuse(cause);
         }
     }
@@ -358,7 +358,7 @@ final class EtcdConnection {
         if (state != State.UP) {
             state = State.CLOSED;
             dropChannel();
-            refuseWaiting(closedException());
+            rejectWaiting(closedException());
         }
     }
 
@@ -370,6 +370,6 @@ final class EtcdConnection {
             pending.cancel();
         }
         dropChannel();
-        refuseWaiting(closedException());
+        rejectWaiting(closedException());
     }
 }

@@ -112,7 +112,7 @@ final class EtcdErrors {
      * @param servers whom
      * @return the failure
      */
-    static CoordinationException refused(Status status, String what, String servers) {
+    static CoordinationException rejected(Status status, String what, String servers) {
         String where = "verdict=" + verdict(status) + ", call=" + what + ", servers=" + servers;
         if (isDenied(status)) {
             return denied(status, what, servers);

@@ -91,7 +91,7 @@ final class EtcdReads {
             }
 
             @Override
-            public boolean onRefused(Status status) {
+            public boolean onRejected(Status status) {
                 // The revision of the first page was compacted meanwhile.
                 if (EtcdErrors.isCompacted(status) && request.getRevision() > 0 && !call.isOver()) {
                     anew.run();

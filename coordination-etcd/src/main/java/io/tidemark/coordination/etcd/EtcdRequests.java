@@ -44,7 +44,7 @@ final class EtcdRequests {
          * @param status the verdict
          * @return true if the receiver sees to the rest; false to have the call fail with the verdict
          */
-        default boolean onRefused(Status status) {
+        default boolean onRejected(Status status) {
             return false;
         }
     }
@@ -99,8 +99,8 @@ final class EtcdRequests {
                 case OK -> receiver.onAnswer(Objects.requireNonNull(reply.value()), sentNs);
                 case NOT_APPLIED -> again(channel, reply.status());
                 case REFUSED -> {
-                    if (!receiver.onRefused(reply.status())) {
-                        call.failRefused(reply.status());
+                    if (!receiver.onRejected(reply.status())) {
+                        call.failRejected(reply.status());
                     }
                 }
                 case LIMIT_EXCEEDED -> call.failOverLimit(reply.status());

@@ -89,7 +89,7 @@ final class EtcdTransactions {
         }
 
         @Override
-        public boolean onRefused(Status status) {
+        public boolean onRejected(Status status) {
             if (!EtcdErrors.isLeaseGone(status) || owners.isEmpty()) {
                 return false;
             }

@@ -170,7 +170,7 @@ final class EtcdWatch implements EtcdConnection.Listener {
     private void failed(EtcdChannel channel, Status status) {
         endStream();
         if (EtcdErrors.isDenied(status)) {
-            refuse(EtcdErrors.refused(
+            refuse(EtcdErrors.rejected(
                     status, "watch dir=" + feed.dir(), context.address().servers()));
             return;
         }

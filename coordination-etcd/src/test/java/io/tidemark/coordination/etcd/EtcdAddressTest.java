@@ -49,15 +49,15 @@ class EtcdAddressTest {
                 "etcd://h1/a?b=c",
                 "etcd://h1/a#b"
             })
-    void shouldRefuseWhatIsNoAddress(String text) {
+    void shouldRejectWhatIsNoAddress(String text) {
         assertThrows(IllegalArgumentException.class, () -> EtcdAddress.parse(URI.create(text)));
     }
 
     // Secrets do not belong into an address, and must not come back in a message.
     @Test
-    void shouldRefuseCredentialsWithoutRepeatingThem() {
-        IllegalArgumentException refused = assertThrows(
+    void shouldRejectCredentialsWithoutRepeatingThem() {
+        IllegalArgumentException rejected = assertThrows(
                 IllegalArgumentException.class, () -> EtcdAddress.parse(URI.create("etcd://user:secret@h1:2379/a")));
-        assertFalse(String.valueOf(refused.getMessage()).contains("secret"), refused.getMessage());
+        assertFalse(String.valueOf(rejected.getMessage()).contains("secret"), rejected.getMessage());
     }
 }

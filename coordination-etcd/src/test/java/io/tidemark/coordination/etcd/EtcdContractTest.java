@@ -14,7 +14,7 @@ class EtcdContractTest extends CoordinationContract implements IdleContract, Hos
     private static EtcdServers servers;
 
     @TempDir
-    Path guardedFolder;
+    Path guardedDirectory;
 
     @BeforeAll
     static void open(@TempDir Path folder) {
@@ -28,6 +28,6 @@ class EtcdContractTest extends CoordinationContract implements IdleContract, Hos
 
     @Override
     protected CoordinationFixture openFixture() {
-        return new EtcdFixture(servers, guardedFolder);
+        return new EtcdFixture(servers, guardedDirectory);
     }
 }

@@ -210,7 +210,7 @@ class EtcdFaultsTest {
 
     // A connection that breaks while the history is compacted: the watch reads all anew, deletions included.
     @Test
-    void shouldReadAllAnewWhenTheHistoryIsGone() {
+    void shouldReadAllAgainWhenTheHistoryIsGone() {
         Key gone = Key.of("/w/gone");
         TxnResult.Committed first = committed(direct.commit(create(gone)));
         WatchView mirror = new WatchView();

@@ -33,15 +33,15 @@ final class EtcdFixture implements CoordinationFixture {
     private final EtcdServers servers;
     private final EtcdServer server;
     private final String prefix;
-    private final Path guardedFolder;
+    private final Path guardedDirectory;
     private @Nullable EtcdServer guarded;
 
     /** Uses one of the servers, and gives it back in the end; one with users gets a folder. */
-    EtcdFixture(EtcdServers servers, Path guardedFolder) {
+    EtcdFixture(EtcdServers servers, Path guardedDirectory) {
         this.servers = servers;
         this.server = servers.take();
         this.prefix = servers.newPrefix();
-        this.guardedFolder = guardedFolder;
+        this.guardedDirectory = guardedDirectory;
     }
 
     @Override
@@ -119,7 +119,7 @@ final class EtcdFixture implements CoordinationFixture {
 
     @Override
     public Optional<Coordination> openIntruder() {
-        EtcdServer own = EtcdServer.start(guardedFolder);
+        EtcdServer own = EtcdServer.start(guardedDirectory);
         guarded = own;
         own.enableUsers("member", "known-to-members", "/contract/open");
         CoordinationConfig known = CoordinationConfig.builder()

@@ -135,7 +135,7 @@ class EtcdSecurityTest {
 
     // SASL is not etcd's: told when the client is opened.
     @Test
-    void shouldRefuseAnotherMethod() {
+    void shouldRejectAnotherMethod() {
         CoordinationConfig sasl = config().credentials(Credentials.sasl("member", Secret.of(PASSWORD)))
                 .build();
         assertThrows(IllegalArgumentException.class, () -> Coordinations.open("etcd://127.0.0.1:1/", sasl));

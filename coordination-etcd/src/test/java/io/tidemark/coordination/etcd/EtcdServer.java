@@ -217,8 +217,8 @@ final class EtcdServer extends ServiceMember {
             LeaseGrpc.newBlockingStub(admin())
                     .withWaitForReady()
                     .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-        } catch (StatusRuntimeException refused) {
-            status = refused.getStatus();
+        } catch (StatusRuntimeException rejected) {
+            status = rejected.getStatus();
         }
         if (!status.isOk() && !EtcdErrors.isLeaseGone(status)) {
             throw new AssertionError("lease cannot be revoked: lease=" + lease + ", status=" + status);

@@ -117,7 +117,7 @@ class TxnConditionsTest {
 
     // The same, seen by the caller.
     @Test
-    void shouldRefuseATransactionWithTooManyConditions() {
+    void shouldRejectATransactionWithTooManyConditions() {
         for (int i = 0; i < MANY; i++) {
             create("/crowd/" + i + "/tail");
             create("/crowd/" + i + "/stale");

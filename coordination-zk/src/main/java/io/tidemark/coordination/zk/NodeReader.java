@@ -46,9 +46,9 @@ final class NodeReader {
          * The connection broke, or a server refused a request.
          *
          * @param code the verdict
-         * @param answered whether a server gave it
+         * @param replied whether a server gave it
          */
-        void onFailed(Code code, boolean answered);
+        void onFailed(Code code, boolean replied);
     }
 
     /**
@@ -157,7 +157,7 @@ final class NodeReader {
         }
         if (reply.code() != Code.OK && reply.code() != Code.NONODE) {
             over = true;
-            receiver.onFailed(reply.code(), reply.isAnswered());
+            receiver.onFailed(reply.code(), reply.isReplied());
             return false;
         }
         if (fromRevision == 0) {

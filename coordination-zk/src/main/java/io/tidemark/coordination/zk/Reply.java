@@ -18,7 +18,7 @@ record Reply<T>(Code code, long revision, @Nullable T value) {
      *
      * @return true if the verdict is a server's, and final
      */
-    boolean isAnswered() {
+    boolean isReplied() {
         return isFromQuorum() || code == Code.SESSIONCLOSEDREQUIRESASLAUTH;
     }
 

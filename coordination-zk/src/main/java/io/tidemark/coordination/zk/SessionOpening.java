@@ -54,8 +54,8 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
             }
             if (reply.isFromQuorum()) {
                 begin(client, sentNs);
-            } else if (reply.isAnswered()) {
-                call.failRefused(reply.code());
+            } else if (reply.isReplied()) {
+                call.failRejected(reply.code());
             } else {
                 handle.unanswered(client);
                 handle.whenUp(this);

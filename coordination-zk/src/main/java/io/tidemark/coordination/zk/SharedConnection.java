@@ -52,9 +52,9 @@ final class SharedConnection implements ZkHandle.Listener {
         ZkHandle open = handle;
         if (open == null) {
             // ZooKeeper's client gives an attempt its session timeout divided by the number of servers.
-            long wishMs = context.config().connectTimeout().toMillis()
+            long requestMs = context.config().connectTimeout().toMillis()
                     * context.address().serverCount();
-            open = new ZkHandle(context, (int) Math.max(TIMEOUT_MS_MIN, Math.min(TIMEOUT_MS_MAX, wishMs)), this);
+            open = new ZkHandle(context, (int) Math.max(TIMEOUT_MS_MIN, Math.min(TIMEOUT_MS_MAX, requestMs)), this);
             handle = open;
             open.connect();
         }
@@ -126,14 +126,14 @@ final class SharedConnection implements ZkHandle.Listener {
     }
 
     @Override
-    public void onRefused(CoordinationException cause) {
-        ZkHandle refused = handle;
-        watches.onRefused(cause);
-        context.loop().schedule(REFUSED_PAUSE, () -> forget(refused));
+    public void onRejected(CoordinationException cause) {
+        ZkHandle rejected = handle;
+        watches.onRejected(cause);
+        context.loop().schedule(REFUSED_PAUSE, () -> forget(rejected));
     }
 
-    private void forget(@Nullable ZkHandle refused) {
-        if (!closed && handle == refused) {
+    private void forget(@Nullable ZkHandle rejected) {
+        if (!closed && handle == rejected) {
             handle = null;
             if (!watches.isEmpty()) {
                 current();

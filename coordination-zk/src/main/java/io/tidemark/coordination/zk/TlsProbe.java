@@ -57,27 +57,27 @@ final class TlsProbe {
      *
      * @return what the first server that refused said, if none accepted; empty if one did, or nothing is known
      */
-    Optional<String> refusal() {
-        List<String> refusals = new ArrayList<>();
+    Optional<String> rejection() {
+        List<String> rejections = new ArrayList<>();
         for (InetSocketAddress server : new ConnectStringParser(servers).getServerAddresses()) {
-            if (cancelled || verdict(server, refusals) == Verdict.ACCEPTED) {
+            if (cancelled || verdict(server, rejections) == Verdict.ACCEPTED) {
                 return Optional.empty();
             }
         }
-        return cancelled ? Optional.empty() : refusals.stream().findFirst();
+        return cancelled ? Optional.empty() : rejections.stream().findFirst();
     }
 
-    private Verdict verdict(InetSocketAddress server, List<String> refusals) {
+    private Verdict verdict(InetSocketAddress server, List<String> rejections) {
         try (Socket plain = new Socket()) {
             open = plain;
             plain.connect(new InetSocketAddress(server.getHostString(), server.getPort()), timeoutMs);
             plain.setSoTimeout(timeoutMs);
             return handshake(plain, server);
         } catch (IOException failed) {
-            if (!isRefusal(failed)) {
+            if (!isRejection(failed)) {
                 return Verdict.UNKNOWN;
             }
-            refusals.add("server=" + server.getHostString() + ":" + server.getPort() + ", reason=" + failed);
+            rejections.add("server=" + server.getHostString() + ":" + server.getPort() + ", reason=" + failed);
             return Verdict.REFUSED;
         } finally {
             open = null;
@@ -106,7 +106,7 @@ final class TlsProbe {
     }
 
     /** An alert or a certificate that is not good is a verdict; a connection that breaks is none. */
-    private static boolean isRefusal(IOException failed) {
+    private static boolean isRejection(IOException failed) {
         Throwable cause = failed;
         for (int i = 0; i < CAUSES_MAX && cause != null; i++) {
             if (cause instanceof GeneralSecurityException

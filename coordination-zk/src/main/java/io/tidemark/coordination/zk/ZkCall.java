@@ -135,8 +135,8 @@ final class ZkCall<T> {
      *
      * @param code the server's verdict
      */
-    void failRefused(Code code) {
-        fail(ZkErrors.refused(code, what.toString(), servers));
+    void failRejected(Code code) {
+        fail(ZkErrors.rejected(code, what.toString(), servers));
     }
 
     /** Ends a write whose reply does not say whether it was applied. */

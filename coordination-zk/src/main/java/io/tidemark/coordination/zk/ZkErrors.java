@@ -18,7 +18,7 @@ final class ZkErrors {
      * @param servers whom
      * @return the failure
      */
-    static CoordinationException refused(Code code, String what, String servers) {
+    static CoordinationException rejected(Code code, String what, String servers) {
         String where = "code=" + code + ", call=" + what + ", servers=" + servers;
         return switch (code) {
             case NOAUTH, AUTHFAILED, INVALIDACL, SESSIONCLOSEDREQUIRESASLAUTH ->

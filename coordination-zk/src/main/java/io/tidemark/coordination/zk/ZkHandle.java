@@ -70,7 +70,7 @@ final class ZkHandle {
          *
          * @param cause why
          */
-        default void onRefused(CoordinationException cause) {}
+        default void onRejected(CoordinationException cause) {}
 
         /**
          * A watched node changed.
@@ -108,7 +108,7 @@ final class ZkHandle {
     private final Queue<Waiting> waiting = new ArrayDeque<>();
     private @Nullable RevisionClient client;
     private Link link = Link.DOWN;
-    private @Nullable CoordinationException refusal;
+    private @Nullable CoordinationException rejection;
     private @Nullable SaslExchange exchange;
     private int brokenExchanges;
     private @Nullable TlsMaterial material;
@@ -146,9 +146,9 @@ final class ZkHandle {
             security.introduce(made, digest);
             probeIfStillDown(PROBE_DELAY);
         } catch (CoordinationException unusable) {
-            refused(unusable);
+            rejected(unusable);
         } catch (IOException | IllegalArgumentException failed) {
-            refused(new ConnectionLostException(
+            rejected(new ConnectionLostException(
                     "ZooKeeper's client cannot be made: servers="
                             + context.address().servers(),
                     failed));
@@ -168,7 +168,7 @@ final class ZkHandle {
             case Disconnected -> disconnected();
             case Expired, Closed -> expired();
             case AuthFailed ->
-                refused(new AccessDeniedException("ZooKeeper refused the credentials: servers="
+                rejected(new AccessDeniedException("ZooKeeper refused the credentials: servers="
                         + context.address().servers() + "; check user, password and keys"));
             default -> {
                 // Read-only servers are not asked for, and SASL is done below.
@@ -200,7 +200,7 @@ final class ZkHandle {
         if (failure == null) {
             up();
         } else {
-            refused(failure);
+            rejected(failure);
         }
     }
 
@@ -211,7 +211,7 @@ final class ZkHandle {
         if (broken) {
             brokenExchanges++;
             if (brokenExchanges >= BROKEN_EXCHANGES_MAX) {
-                refused(new AccessDeniedException("ZooKeeper breaks the connection whenever the client proves who it"
+                rejected(new AccessDeniedException("ZooKeeper breaks the connection whenever the client proves who it"
                         + " is: servers=" + context.address().servers() + ", attempts=" + brokenExchanges
                         + "; check that the servers offer SASL with DIGEST-MD5"));
                 return;
@@ -237,7 +237,7 @@ final class ZkHandle {
                 used.context(), context.address().servers(), context.config().connectTimeout());
         probe = next;
         context.runBlocking("tls-probe", () -> {
-            Optional<String> verdict = next.refusal();
+            Optional<String> verdict = next.rejection();
             context.loop().execute(() -> probed(next, verdict));
         });
     }
@@ -251,7 +251,7 @@ final class ZkHandle {
             return;
         }
         if (verdict.isPresent()) {
-            refused(new AccessDeniedException("ZooKeeper and this client do not accept each other's certificates: "
+            rejected(new AccessDeniedException("ZooKeeper and this client do not accept each other's certificates: "
                     + verdict.get() + ", servers=" + context.address().servers()
                     + "; check the trust store, the host name in the server's certificate, and the client's own"
                     + " certificate"));
@@ -304,14 +304,14 @@ final class ZkHandle {
         listener.onExpired();
     }
 
-    private void refused(CoordinationException cause) {
+    private void rejected(CoordinationException cause) {
         down();
         link = Link.REFUSED;
-        refusal = cause;
+        rejection = cause;
         exchange = null;
         endThreads();
-        refuseAll(cause);
-        listener.onRefused(cause);
+        rejectAll(cause);
+        listener.onRejected(cause);
     }
 
     /**
@@ -345,11 +345,11 @@ final class ZkHandle {
      */
     void whenUp(Waiting next) {
         RevisionClient connected = client;
-        CoordinationException refused = refusal;
+        CoordinationException rejected = rejection;
         if (link == Link.UP && connected != null) {
             next.go(connected);
-        } else if (refused != null) {
-            next.refuse(refused);
+        } else if (rejected != null) {
+            next.refuse(rejected);
         } else if (link == Link.CLOSED) {
             next.refuse(context.calls().closedException("wait for ZooKeeper"));
         } else {
@@ -388,7 +388,7 @@ final class ZkHandle {
      *
      * @param cause why
      */
-    void refuseAll(CoordinationException cause) {
+    void rejectAll(CoordinationException cause) {
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
             if (!next.isOver()) {
                 next.refuse(cause);
@@ -409,7 +409,7 @@ final class ZkHandle {
             return;
         }
         link = Link.CLOSED;
-        refuseAll(context.calls().closedException("wait for ZooKeeper"));
+        rejectAll(context.calls().closedException("wait for ZooKeeper"));
         if (open == null || before == Link.EXPIRED || before == Link.REFUSED) {
             confirmed.accept(null);
         } else if (before == Link.DOWN) {
@@ -437,7 +437,7 @@ final class ZkHandle {
             timer.cancel();
             endRevision = reply.revision();
             once.end(
-                    reply.isAnswered()
+                    reply.isReplied()
                             ? null
                             : new OutcomeUnknownException("connection to ZooKeeper broke while a session was ended:"
                                     + " servers=" + context.address().servers()));

@@ -84,9 +84,9 @@ final class ZkReads {
                     }
 
                     @Override
-                    public void onFailed(Code code, boolean answered) {
-                        if (answered) {
-                            call.failRefused(code);
+                    public void onFailed(Code code, boolean replied) {
+                        if (replied) {
+                            call.failRejected(code);
                         } else {
                             connection.unanswered(client);
                             read(call, mode, depth, key, settle);
@@ -121,7 +121,7 @@ final class ZkReads {
             if (reply.isFromQuorum()) {
                 readNow.accept(client);
             } else {
-                receiver.onFailed(reply.code(), reply.isAnswered());
+                receiver.onFailed(reply.code(), reply.isReplied());
             }
         });
     }

@@ -179,7 +179,7 @@ final class ZkSession extends BackendSession implements ZkTransactions.Route {
             return;
         }
         over = true;
-        handle.refuseAll(endedException());
+        handle.rejectAll(endedException());
         handle.close(failure -> {
             onCommit.accept(handle.endRevision());
             onGone.run();

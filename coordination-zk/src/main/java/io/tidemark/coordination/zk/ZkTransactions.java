@@ -132,7 +132,7 @@ final class ZkTransactions {
         }
 
         private void decided(RevisionClient client, Reply<List<OpResult>> reply) {
-            if (!reply.isAnswered()) {
+            if (!reply.isReplied()) {
                 route.unanswered(client);
                 call.failUnanswered();
                 return;
@@ -153,7 +153,7 @@ final class ZkTransactions {
                 return;
             }
             if (failed == MultiPlan.NO_OP) {
-                call.failRefused(reply.code());
+                call.failRejected(reply.code());
             } else {
                 failedAt(client, failed, reply.code());
             }
@@ -179,7 +179,7 @@ final class ZkTransactions {
                     conflict(index, creates ? TxnResult.Kind.NOT_A_LEAF : TxnResult.Kind.ABSENT);
                 }
                 case NOAUTH -> inspectDenied(client, index, creates);
-                default -> call.failRefused(code);
+                default -> call.failRejected(code);
             }
         }
 
@@ -225,20 +225,20 @@ final class ZkTransactions {
                 } else if (!creates && !node.isEntry()) {
                     conflict(index, TxnResult.Kind.ABSENT);
                 } else {
-                    call.failRefused(Code.NOAUTH);
+                    call.failRejected(Code.NOAUTH);
                 }
             });
         }
 
         /** A node that stood in the way is gone by now, or the connection: try again. */
         private void gone(RevisionClient client, Reply<?> reply) {
-            if (!reply.isAnswered()) {
+            if (!reply.isReplied()) {
                 route.unanswered(client);
                 start();
             } else if (reply.code() == Code.NONODE) {
                 start();
             } else {
-                call.failRefused(reply.code());
+                call.failRejected(reply.code());
             }
         }
 
@@ -274,12 +274,12 @@ final class ZkTransactions {
                 case NOAUTH -> inspectDeniedDirectory(client, path);
                 case NOCHILDRENFOREPHEMERALS -> {
                     if (context.paths().isChroot(path)) {
-                        call.failRefused(code);
+                        call.failRejected(code);
                     } else {
                         conflict(firstBelow(path), TxnResult.Kind.NOT_A_LEAF);
                     }
                 }
-                default -> call.failRefused(code);
+                default -> call.failRejected(code);
             }
         }
 
@@ -290,7 +290,7 @@ final class ZkTransactions {
                     || context.paths().isChroot(path)
                     || context.paths().isChroot(parent)) {
                 // Those nodes hold no entry, whatever their data.
-                call.failRefused(Code.NOAUTH);
+                call.failRejected(Code.NOAUTH);
                 return;
             }
             client.read(parent, reply -> {
@@ -300,7 +300,7 @@ final class ZkTransactions {
                 } else if (node.isEntry()) {
                     conflict(firstBelow(path), TxnResult.Kind.NOT_A_LEAF);
                 } else {
-                    call.failRefused(Code.NOAUTH);
+                    call.failRejected(Code.NOAUTH);
                 }
             });
         }

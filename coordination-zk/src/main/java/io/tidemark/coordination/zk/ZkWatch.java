@@ -120,22 +120,22 @@ final class ZkWatch {
                     }
 
                     @Override
-                    public void onFailed(Code code, boolean answered) {
-                        failed(mine, code, answered);
+                    public void onFailed(Code code, boolean replied) {
+                        failed(mine, code, replied);
                     }
                 })
                 .read(List.of(top));
     }
 
-    private void failed(long mine, Code code, boolean answered) {
-        if (mine == generation && !closed && answered) {
+    private void failed(long mine, Code code, boolean replied) {
+        if (mine == generation && !closed && replied) {
             refuse(code);
         }
         // Without an answer the connection is lost, and the next one reads all anew.
     }
 
     private void refuse(Code code) {
-        feed.refuse(ZkErrors.refused(
+        feed.refuse(ZkErrors.rejected(
                 code, "watch dir=" + feed.dir(), context.address().servers()));
     }
 
@@ -199,8 +199,8 @@ final class ZkWatch {
                     }
 
                     @Override
-                    public void onFailed(Code code, boolean answered) {
-                        failed(mine, code, answered);
+                    public void onFailed(Code code, boolean replied) {
+                        failed(mine, code, replied);
                     }
                 })
                 .read(List.copyOf(reading.keySet()));

@@ -102,7 +102,7 @@ final class ZkWatches {
      *
      * @param cause why
      */
-    void onRefused(CoordinationException cause) {
+    void onRejected(CoordinationException cause) {
         for (Open each : List.copyOf(open)) {
             each.feed().refuse(cause);
         }

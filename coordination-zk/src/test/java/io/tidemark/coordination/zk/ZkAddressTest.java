@@ -39,15 +39,15 @@ class ZkAddressTest {
                 "zk://h1/a?b=c",
                 "zk://h1/a#b"
             })
-    void shouldRefuseWhatIsNoAddress(String text) {
+    void shouldRejectWhatIsNoAddress(String text) {
         assertThrows(IllegalArgumentException.class, () -> ZkAddress.parse(URI.create(text)));
     }
 
     // Secrets do not belong into an address, and must not come back in a message.
     @Test
-    void shouldRefuseCredentialsWithoutRepeatingThem() {
-        IllegalArgumentException refused = assertThrows(
+    void shouldRejectCredentialsWithoutRepeatingThem() {
+        IllegalArgumentException rejected = assertThrows(
                 IllegalArgumentException.class, () -> ZkAddress.parse(URI.create("zk://user:secret@h1:2181/a")));
-        assertFalse(String.valueOf(refused.getMessage()).contains("secret"), refused.getMessage());
+        assertFalse(String.valueOf(rejected.getMessage()).contains("secret"), rejected.getMessage());
     }
 }

@@ -234,7 +234,7 @@ class ZkFaultsTest {
 
     // The ZooKeeper session of the shared connection itself is ended: reads and watches go on with another.
     @Test
-    void shouldMakeSharedConnectionAnewWhenItsSessionIsEnded() {
+    void shouldMakeSharedConnectionAgainWhenItsSessionIsEnded() {
         WatchView mirror = new WatchView();
         Await.done(direct.watch(Key.ROOT, mirror).ready());
         server.expireAllSessions();

@@ -183,7 +183,7 @@ class ZkNodesTest {
 
     // ZooKeeper has an ephemeral node made by its owner's connection, so one transaction can serve one session.
     @Test
-    void shouldRefuseTwoSessionsInOneTransaction() {
+    void shouldRejectTwoSessionsInOneTransaction() {
         Session one = Await.value(client.openSession(TTL));
         Session two = Await.value(client.openSession(TTL));
         Txn txn = Txn.builder()

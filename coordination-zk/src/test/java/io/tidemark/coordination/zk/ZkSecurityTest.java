@@ -70,7 +70,7 @@ class ZkSecurityTest {
     /** Writes, reads, watches and holds an ephemeral key. */
     private static void assertServes(Coordination client) {
         // On a machine that is busy a connection may break before the answer; then it is there, or may be made again.
-        Await.until(() -> "a write to be answered", () -> isAnswered(client.commit(create(KEY))));
+        Await.until(() -> "a write to be answered", () -> isReplied(client.commit(create(KEY))));
         assertTrue(Await.value(client.get(KEY, ReadMode.LINEARIZABLE)).isPresent());
         WatchView view = new WatchView();
         Await.done(client.watch(Key.ROOT, view).ready());
@@ -194,17 +194,17 @@ class ZkSecurityTest {
     }
 
     private static boolean isServed(Coordination client) {
-        return isAnswered(client.get(KEY, ReadMode.LINEARIZABLE));
+        return isReplied(client.get(KEY, ReadMode.LINEARIZABLE));
     }
 
-    private static boolean isAnswered(CompletionStage<?> call) {
+    private static boolean isReplied(CompletionStage<?> call) {
         Await.until(() -> "the end of a call", call.toCompletableFuture()::isDone);
         return !call.toCompletableFuture().isCompletedExceptionally();
     }
 
     // A server without SASL must not serve who asks for it: the nodes would be anybody's.
     @Test
-    void shouldRefuseAServerWithoutSasl() {
+    void shouldRejectAServerWithoutSasl() {
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(folder);
                 Coordination client = Coordinations.open(server.uri("/test"), sasl("member", PASSWORD))) {
             assertDenied(client.commit(create(KEY)));
@@ -298,11 +298,11 @@ class ZkSecurityTest {
 
     // A URI ends up in logs, so that it must not hold a user; what it held is not repeated.
     @Test
-    void shouldRefuseAUserInTheUri() {
-        IllegalArgumentException refused = assertThrows(
+    void shouldRejectAUserInTheUri() {
+        IllegalArgumentException rejected = assertThrows(
                 IllegalArgumentException.class,
                 () -> Coordinations.open("zk://member:" + PASSWORD + "@127.0.0.1:1/", CoordinationConfig.defaults()));
-        assertFalse(String.valueOf(refused.getMessage()).contains(PASSWORD));
-        assertEquals(null, refused.getCause());
+        assertFalse(String.valueOf(rejected.getMessage()).contains(PASSWORD));
+        assertEquals(null, rejected.getCause());
     }
 }

@@ -60,7 +60,7 @@ public final class Decompressor {
             codec.decompress(packed, length, records);
         } catch (final IOException | RuntimeException e) {
             // Libraries meet hostile bytes with exceptions of many types, unchecked ones too.
-            throw refused(batch, index, compression, e);
+            throw rejected(batch, index, compression, e);
         } catch (final LinkageError e) {
             throw new MissingCodecException(compression, e);
         }
@@ -68,14 +68,14 @@ public final class Decompressor {
         return records.length();
     }
 
-    private static InvalidBatchException refused(
+    private static InvalidBatchException rejected(
             DirectBuffer batch, int index, Compression compression, Exception cause) {
-        final InvalidBatchException refused = new InvalidBatchException(
+        final InvalidBatchException rejected = new InvalidBatchException(
                 "records cannot be decompressed: field=records, codec=" + compression.label() + ", baseOffset="
                         + BatchDescriptor.baseOffset(batch, index) + ", index=" + index + ", problem="
                         + cause.getMessage() + "; the batch was built wrongly or is damaged");
-        refused.initCause(cause);
-        return refused;
+        rejected.initCause(cause);
+        return rejected;
     }
 
     /**

@@ -7,7 +7,7 @@ import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ public final class EpochHistory {
     /** Name of the file in the log's folder; Kafka's. */
     public static final String FILE_NAME = "leader-epoch-checkpoint";
 
-    private final SegmentFolder folder;
+    private final SegmentDirectory folder;
     private final Path path;
     private long foundBase;
     private int foundEpoch;
@@ -32,7 +32,7 @@ public final class EpochHistory {
      *
      * @param folder of the log
      */
-    public EpochHistory(SegmentFolder folder) {
+    public EpochHistory(SegmentDirectory folder) {
         this.folder = folder;
         this.path = folder.directory().resolve(FILE_NAME);
     }

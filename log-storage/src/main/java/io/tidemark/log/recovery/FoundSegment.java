@@ -1,12 +1,12 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
-import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.segment.TimeIndex;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,16 +30,16 @@ final class FoundSegment {
     @Nullable
     TimeIndex times;
 
-    private final SegmentFolder folder;
+    private final SegmentDirectory directory;
 
     /**
      * A file.
      *
-     * @param folder that holds it
+     * @param directory that holds it
      * @param path of the file, whose name is one of a segment
      */
-    FoundSegment(SegmentFolder folder, Path path) {
-        this.folder = folder;
+    FoundSegment(SegmentDirectory directory, Path path) {
+        this.directory = directory;
         this.path = path;
         this.baseOffset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.LOG);
     }
@@ -50,7 +50,7 @@ final class FoundSegment {
      * @return a path
      */
     Path markPath() {
-        return folder.path(baseOffset, SegmentFileName.TRUNCATED);
+        return directory.path(baseOffset, SegmentFileName.TRUNCATED);
     }
 
     /**
@@ -64,12 +64,12 @@ final class FoundSegment {
 
     /** Loads the index, or builds it when its file is no good. */
     void load() {
-        index = new Segment(folder, baseOffset, size, null, null, false).index();
+        index = new Segment(directory, baseOffset, size, null, null, false).index();
     }
 
     /** Builds the indexes from the batches, whatever their files say. */
     void rebuild() {
-        final IndexBuilder built = folder.buildIndexes(new Segment(folder, baseOffset, size, null, null, false));
+        final IndexBuilder built = directory.buildIndexes(new Segment(directory, baseOffset, size, null, null, false));
         index = built.index();
         times = built.times();
     }
@@ -92,13 +92,13 @@ final class FoundSegment {
      * @param endOffset end of the segment
      * @throws IOException when it may not be durable
      */
-    void cut(DyingFiles dying, int bytes, long endOffset) throws IOException {
-        final FileSystem fileSystem = folder.fileSystem();
+    void cut(DeferredFileCleanup dying, int bytes, long endOffset) throws IOException {
+        final FileSystem fileSystem = directory.fileSystem();
         if (dying.isPending(path)) {
-            new TruncationMark(endOffset, bytes).write(fileSystem, markPath());
-            dying.add(path, List.of(), isLeased -> folder.cutTail(baseOffset, bytes, isLeased));
+            new TruncationMarker(endOffset, bytes).write(fileSystem, markPath());
+            dying.add(path, List.of(), isLeased -> directory.cutTail(baseOffset, bytes, isLeased));
         } else {
-            folder.cutTail(baseOffset, bytes, false);
+            directory.cutTail(baseOffset, bytes, false);
         }
     }
 
@@ -108,9 +108,9 @@ final class FoundSegment {
      * @throws IOException when one is there and cannot be deleted
      */
     void delete() throws IOException {
-        folder.fileSystem().delete(path);
-        for (final String suffix : FolderTidying.DERIVED) {
-            folder.fileSystem().delete(folder.path(baseOffset, suffix));
+        directory.fileSystem().delete(path);
+        for (final String suffix : DirectoryCleanup.DERIVED) {
+            directory.fileSystem().delete(directory.path(baseOffset, suffix));
         }
     }
 }

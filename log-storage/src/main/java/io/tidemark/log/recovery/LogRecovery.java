@@ -8,12 +8,12 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.segment.BatchScanner;
-import io.tidemark.log.segment.DyingFiles;
+import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.segment.SegmentFolder;
+import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * checksum. Used once, by one thread.
  */
 public final class LogRecovery {
-    private final SegmentFolder folder;
+    private final SegmentDirectory folder;
     private final FileSystem fileSystem;
-    private final DyingFiles dying;
+    private final DeferredFileCleanup dying;
     private final LastStop lastStop;
     private final long recoveryPoint;
     private final boolean isImported;
@@ -56,7 +56,7 @@ public final class LogRecovery {
      * @param isImported whether the log was written elsewhere, so that gaps are no sign of a crash
      */
     public LogRecovery(
-            SegmentFolder folder, DyingFiles dying, LastStop lastStop, long recoveryPoint, boolean isImported) {
+            SegmentDirectory folder, DeferredFileCleanup dying, LastStop lastStop, long recoveryPoint, boolean isImported) {
         this.isImported = isImported;
         this.folder = folder;
         this.fileSystem = folder.fileSystem();
@@ -94,7 +94,7 @@ public final class LogRecovery {
         findSegments();
         final long sizeBytes = found.stream().mapToLong(segment -> segment.size).sum();
         if (sizeBytes < closedSizeBytes) {
-            throw MissingMark.refuse(fileSystem, folder.directory(), sizeBytes, closedSizeBytes);
+            throw MissingMarker.refuse(fileSystem, folder.directory(), sizeBytes, closedSizeBytes);
         }
         if (found.isEmpty()) {
             return openEmpty();
@@ -122,9 +122,9 @@ public final class LogRecovery {
     }
 
     private void findSegments() throws IOException {
-        for (final Path log : new FolderTidying(folder, dying).segmentFiles()) {
+        for (final Path log : new DirectoryCleanup(folder, dying).segmentFiles()) {
             final FoundSegment segment = new FoundSegment(folder, log);
-            final TruncationMark mark = TruncationMark.read(fileSystem, segment.markPath());
+            final TruncationMarker mark = TruncationMarker.read(fileSystem, segment.markPath());
             final long size = fileSystem.sizeOf(log);
             if (size > Integer.MAX_VALUE) {
                 throw new CorruptLogException("segment file is larger than any segment: file=" + log + ", sizeBytes="
@@ -275,7 +275,7 @@ public final class LogRecovery {
                     ? new UnsupportedBatch(segment.path, end, problem, false)
                     : UnsupportedBatch.at(file, segment.path, end, segment.size);
             if (unsupported == null || !unsupported.isChecksummed()) {
-                refuseDamage(number, scanner, problem);
+                rejectCorruption(number, scanner, problem);
             }
             if (unsupported != null) {
                 throw unsupported.toException();
@@ -310,7 +310,7 @@ public final class LogRecovery {
                 && nextBase > recoveryPoint;
     }
 
-    private void refuseDamage(int number, BatchScanner scanner, @Nullable String problem) throws IOException {
+    private void rejectCorruption(int number, BatchScanner scanner, @Nullable String problem) throws IOException {
         final FoundSegment segment = found.get(number);
         final boolean isLast = number == found.size() - 1;
         final boolean isForced = expectedOffset < recoveryPoint;

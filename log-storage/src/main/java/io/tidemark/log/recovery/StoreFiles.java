@@ -140,9 +140,9 @@ public final class StoreFiles {
      * @return what it says of the logs; null when the stop was not clean
      * @throws IOException when the file cannot be read
      */
-    public @Nullable CleanStop readCleanStop(StoreState state) throws IOException {
+    public @Nullable CleanShutdownMarker readCleanStop(StoreState state) throws IOException {
         final String text = SmallFile.readSealed(fileSystem, directory.resolve(CLEAN_STOP));
-        return text == null ? null : CleanStop.parse(text, state);
+        return text == null ? null : CleanShutdownMarker.parse(text, state);
     }
 
     /**
@@ -152,7 +152,7 @@ public final class StoreFiles {
      * @param stop what it says of the logs
      * @throws IOException when it may not be durable
      */
-    public void writeCleanStop(StoreState state, CleanStop stop) throws IOException {
+    public void writeCleanStop(StoreState state, CleanShutdownMarker stop) throws IOException {
         SmallFile.replaceSealed(fileSystem, directory.resolve(CLEAN_STOP), stop.encode(state));
     }
 

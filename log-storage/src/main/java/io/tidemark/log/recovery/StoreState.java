@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code intactSince}; -1 when none began, or when a log has failed since
  * @param lossPossible whether something may have been lost since the last incarnation began
  * @param machineEnded whether the machine stopped since the last clean stop, so that a log without a
- *     {@link RecoveredMark} was not recovered from that yet
+ *     {@link RecoveredMarker} was not recovered from that yet
  * @param bootId start of the machine at which the folder was last used
  * @param mountId mount on which it was last used
  * @param controllerEpoch highest one seen, -1 when none was
@@ -31,11 +31,11 @@ public record StoreState(
         String bootId,
         String mountId,
         long controllerEpoch,
-        ClockNote clock) {
+        ClockCheckpoint clock) {
     /** Stands for a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
     /** A folder that was never used. */
-    public static final StoreState NEW = new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockNote.NEW);
+    public static final StoreState NEW = new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW);
 
     /**
      * Whether the page cache of the last use is still there.
@@ -54,7 +54,7 @@ public record StoreState(
      * @param note of the store's clock
      * @return a new state
      */
-    public StoreState with(ClockNote note) {
+    public StoreState with(ClockCheckpoint note) {
         return new StoreState(
                 run,
                 incarnation,
@@ -136,7 +136,7 @@ public record StoreState(
                     boot,
                     mount,
                     Long.parseLong(values.getOrDefault("controllerEpoch", "")),
-                    new ClockNote(
+                    new ClockCheckpoint(
                             Long.parseLong(values.getOrDefault("timeMs", "0")),
                             Long.parseLong(values.getOrDefault("nanoTime", "0")),
                             WallClockHistory.parse(values.getOrDefault("wallClock", ""))));

@@ -11,11 +11,11 @@ public final class IndexBuilder {
     /**
      * A builder of empty indexes.
      *
-     * @param folder of the segment
+     * @param directory of the segment
      * @param baseOffset of the segment
      */
-    public IndexBuilder(SegmentFolder folder, long baseOffset) {
-        this(folder.newOffsetIndex(), folder.newTimeIndex(), baseOffset, folder.indexIntervalBytes(), 0);
+    public IndexBuilder(SegmentDirectory directory, long baseOffset) {
+        this(directory.newOffsetIndex(), directory.newTimeIndex(), baseOffset, directory.indexIntervalBytes(), 0);
     }
 
     /**

@@ -35,7 +35,7 @@ public final class Segment {
         }
     }
 
-    private final SegmentFolder folder;
+    private final SegmentDirectory directory;
     private final long baseOffset;
     private final Path path;
     private final SegmentFile file;
@@ -55,7 +55,7 @@ public final class Segment {
     /**
      * A segment whose file exists.
      *
-     * @param folder that holds it
+     * @param directory that holds it
      * @param baseOffset first offset that it may hold
      * @param size bytes of it that belong to the log
      * @param index of its batches, null when it shall be loaded or rebuilt on demand
@@ -63,30 +63,30 @@ public final class Segment {
      * @param sealed whether it is forced, cut and has its indexes on disk
      */
     public Segment(
-            SegmentFolder folder,
+            SegmentDirectory directory,
             long baseOffset,
             int size,
             @Nullable OffsetIndex index,
             @Nullable TimeIndex times,
             boolean sealed) {
-        this.folder = folder;
+        this.directory = directory;
         this.baseOffset = baseOffset;
-        this.path = folder.path(baseOffset, SegmentFileName.LOG);
-        this.file = new SegmentFile(folder.fileSystem(), path);
+        this.path = directory.path(baseOffset, SegmentFileName.LOG);
+        this.file = new SegmentFile(directory.fileSystem(), path);
         this.size = size;
-        this.indexes = new SegmentIndexes(this, folder, index, times);
+        this.indexes = new SegmentIndexes(this, directory, index, times);
         this.sealed = sealed;
     }
 
     /**
      * A segment that holds nothing yet.
      *
-     * @param folder that holds it
+     * @param directory that holds it
      * @param baseOffset first offset that it may hold
      * @return the segment
      */
-    public static Segment empty(SegmentFolder folder, long baseOffset) {
-        return new Segment(folder, baseOffset, 0, folder.newOffsetIndex(), folder.newTimeIndex(), false);
+    public static Segment empty(SegmentDirectory directory, long baseOffset) {
+        return new Segment(directory, baseOffset, 0, directory.newOffsetIndex(), directory.newTimeIndex(), false);
     }
 
     /**
@@ -101,8 +101,8 @@ public final class Segment {
             throw new IllegalStateException("segment is out of use: file=" + path);
         }
         try {
-            final OffsetIndex copy = index().copyUpTo(position, folder.cache().memory());
-            final Segment shorter = new Segment(folder, baseOffset, position, copy, null, false);
+            final OffsetIndex copy = index().copyUpTo(position, directory.cache().memory());
+            final Segment shorter = new Segment(directory, baseOffset, position, copy, null, false);
             file.handOver(shorter.file, position);
             return shorter;
         } finally {
@@ -166,7 +166,7 @@ public final class Segment {
         while (true) {
             final MappedFile current = mapping;
             if (current != null && current.tryRetain()) {
-                lastUsed = folder.cache().tick();
+                lastUsed = directory.cache().tick();
                 return current;
             }
             if (!mapOnDemand()) {
@@ -181,7 +181,7 @@ public final class Segment {
             return false;
         }
         if (mapping == null) {
-            try (FileHandle opened = folder.fileSystem().open(path, OpenMode.READ)) {
+            try (FileHandle opened = directory.fileSystem().open(path, OpenMode.READ)) {
                 final int bytes = size();
                 if (opened.size() < bytes) {
                     throw new CorruptLogException("segment file is shorter than the log that it held: file=" + path
@@ -243,7 +243,7 @@ public final class Segment {
                 return;
             }
         }
-        folder.cache().add(this);
+        directory.cache().add(this);
     }
 
     /** Drops mapping and indexes until somebody reads again; leases go on. */
@@ -298,7 +298,7 @@ public final class Segment {
             }
             indexes.giveBack(leased);
         }
-        folder.cache().remove(this);
+        directory.cache().remove(this);
         if (dropped != null) {
             dropped.release();
         }
@@ -376,9 +376,9 @@ public final class Segment {
 
     /** The indexes take memory now, of which there is only so much for segments that nobody appends to. */
     private void countIndexes() {
-        folder.cache().add(this);
+        directory.cache().add(this);
         if (retired) {
-            folder.cache().remove(this);
+            directory.cache().remove(this);
         }
     }
 
@@ -417,7 +417,7 @@ public final class Segment {
 
     /** Returns the error for an unreadable batch that is provably not corrupt, or null for any other bytes. */
     public @Nullable UnsupportedFormatException unsupportedAt(int position) {
-        try (FileHandle opened = folder.fileSystem().open(path, OpenMode.READ)) {
+        try (FileHandle opened = directory.fileSystem().open(path, OpenMode.READ)) {
             final UnsupportedBatch batch = UnsupportedBatch.at(opened, path, position, size());
             return batch != null && batch.isChecksummed() ? batch.toException() : null;
         } catch (final IOException e) {
@@ -561,7 +561,7 @@ public final class Segment {
      * @throws IOException when an index cannot be written
      */
     public void seal() throws IOException {
-        folder.writeIndexes(this, index(), times());
+        directory.writeIndexes(this, index(), times());
         final FileHandle open;
         final boolean isInUse;
         synchronized (this) {

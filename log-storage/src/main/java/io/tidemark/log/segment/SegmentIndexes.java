@@ -14,7 +14,7 @@ final class SegmentIndexes {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     private final Segment segment;
-    private final SegmentFolder folder;
+    private final SegmentDirectory directory;
     private volatile @Nullable OffsetIndex offsets;
     private volatile @Nullable TimeIndex times;
     private volatile long sealedMaxTimestamp = UNKNOWN;
@@ -23,13 +23,13 @@ final class SegmentIndexes {
      * The indexes of a segment.
      *
      * @param segment to which they belong
-     * @param folder that holds their files
+     * @param directory that holds their files
      * @param offsets null when it is not in memory
      * @param times null when it is not in memory
      */
-    SegmentIndexes(Segment segment, SegmentFolder folder, @Nullable OffsetIndex offsets, @Nullable TimeIndex times) {
+    SegmentIndexes(Segment segment, SegmentDirectory directory, @Nullable OffsetIndex offsets, @Nullable TimeIndex times) {
         this.segment = segment;
-        this.folder = folder;
+        this.directory = directory;
         this.offsets = offsets;
         this.times = times;
     }
@@ -68,10 +68,10 @@ final class SegmentIndexes {
         synchronized (segment) {
             OffsetIndex current = offsets;
             if (current == null && segment.isHeld()) {
-                return folder.newOffsetIndex();
+                return directory.newOffsetIndex();
             }
             if (current == null) {
-                current = folder.readIndex(segment.baseOffset(), segment.size());
+                current = directory.readIndex(segment.baseOffset(), segment.size());
                 if (current == null) {
                     return rebuild();
                 }
@@ -90,9 +90,9 @@ final class SegmentIndexes {
     OffsetIndex rebuild() {
         synchronized (segment) {
             if (segment.isHeld()) {
-                return folder.newOffsetIndex();
+                return directory.newOffsetIndex();
             }
-            final IndexBuilder rebuilt = folder.buildIndexes(segment);
+            final IndexBuilder rebuilt = directory.buildIndexes(segment);
             offsets = rebuilt.index();
             if (times == null) {
                 // One that is there is right, and may be the one that is added to.
@@ -107,7 +107,7 @@ final class SegmentIndexes {
     private void writeBack(IndexBuilder rebuilt) {
         if (segment.hasFilesOfItsOwn()) {
             try {
-                folder.writeIndexes(segment, rebuilt.index(), rebuilt.times());
+                directory.writeIndexes(segment, rebuilt.index(), rebuilt.times());
             } catch (final IOException e) {
                 // Derived files: what is there now is no worse than what was there before, and proves itself or is
                 // built again. The scan has told what the reader wanted to know.
@@ -130,12 +130,12 @@ final class SegmentIndexes {
         synchronized (segment) {
             TimeIndex current = times;
             if (current == null && segment.isHeld()) {
-                return folder.newTimeIndex();
+                return directory.newTimeIndex();
             }
             if (current == null) {
-                current = folder.readTimes(segment);
+                current = directory.readTimes(segment);
                 if (current == null) {
-                    final IndexBuilder rebuilt = folder.buildIndexes(segment);
+                    final IndexBuilder rebuilt = directory.buildIndexes(segment);
                     current = rebuilt.times();
                     if (offsets == null) {
                         offsets = rebuilt.index();
@@ -164,7 +164,7 @@ final class SegmentIndexes {
         }
         long known = sealedMaxTimestamp;
         if (known == UNKNOWN) {
-            final SegmentSummary summary = folder.readSummary(segment);
+            final SegmentSummary summary = directory.readSummary(segment);
             known = summary == null ? times().maxTimestamp() : summary.maxTimestamp();
             sealedMaxTimestamp = known;
         }
@@ -192,10 +192,10 @@ final class SegmentIndexes {
         final OffsetIndex byOffset = offsets;
         final TimeIndex byTime = times;
         if (byOffset != null) {
-            folder.cache().memory().giveBack(byOffset.entries(), leases);
+            directory.cache().memory().giveBack(byOffset.entries(), leases);
         }
         if (byTime != null) {
-            folder.cache().memory().giveBack(byTime.entries(), leases);
+            directory.cache().memory().giveBack(byTime.entries(), leases);
         }
     }
 

@@ -402,7 +402,7 @@ public final class FaultyFileSystem implements FileSystem {
             }
             real.createDirectories(directory);
             synchronized (this) {
-                made.forEach(image::createdFolder);
+                made.forEach(image::createdDirectory);
             }
         } else {
             real.createDirectories(directory);

@@ -27,7 +27,7 @@ final class PowerImage {
     static final int PAGE = 4096;
 
     /** A file or a folder, by whatever name. */
-    private abstract static sealed class Node permits FileNode, FolderNode {}
+    private abstract static sealed class Node permits FileNode, DirectoryNode {}
 
     /** A file. */
     static final class FileNode extends Node {
@@ -189,7 +189,7 @@ final class PowerImage {
     }
 
     /** A folder. */
-    private static final class FolderNode extends Node {
+    private static final class DirectoryNode extends Node {
         private final Map<String, Node> live = new TreeMap<>();
         private final Map<String, Node> durable = new TreeMap<>();
         private final List<Change> pending = new ArrayList<>();
@@ -213,7 +213,7 @@ final class PowerImage {
     }
 
     private final FileSystem real;
-    private final FolderNode root = new FolderNode();
+    private final DirectoryNode root = new DirectoryNode();
 
     PowerImage(FileSystem real) {
         this.real = real;
@@ -231,12 +231,12 @@ final class PowerImage {
         return String.valueOf(path.getFileName());
     }
 
-    private FolderNode folder(Path path) throws IOException {
-        FolderNode at = root;
+    private DirectoryNode directory(Path path) throws IOException {
+        DirectoryNode at = root;
         Path reached = Objects.requireNonNull(path.toAbsolutePath().getRoot());
         for (final Path name : path.toAbsolutePath()) {
             reached = reached.resolve(name);
-            if (!(child(at, reached) instanceof FolderNode next)) {
+            if (!(child(at, reached) instanceof DirectoryNode next)) {
                 throw new IOException("no folder: path=" + reached);
             }
             at = next;
@@ -245,42 +245,42 @@ final class PowerImage {
     }
 
     /** An entry of a folder; what nobody asked for so far is durable. */
-    private @Nullable Node child(FolderNode parent, Path path) throws IOException {
+    private @Nullable Node child(DirectoryNode parent, Path path) throws IOException {
         Node node = parent.live.get(nameOf(path));
         if (node == null && real.exists(path)) {
-            node = real.isDirectory(path) ? new FolderNode() : new FileNode(real, path, contentOf(real, path));
+            node = real.isDirectory(path) ? new DirectoryNode() : new FileNode(real, path, contentOf(real, path));
             parent.live.put(nameOf(path), node);
             parent.durable.put(nameOf(path), node);
         }
         return node;
     }
 
-    private FolderNode parentOf(Path path) throws IOException {
-        return folder(Objects.requireNonNull(path.toAbsolutePath().getParent()));
+    private DirectoryNode parentOf(Path path) throws IOException {
+        return directory(Objects.requireNonNull(path.toAbsolutePath().getParent()));
     }
 
     /** The file of a name, as it is. */
     @Nullable
     FileNode file(Path path) throws IOException {
         final Path parent = path.toAbsolutePath().getParent();
-        return parent != null && real.isDirectory(parent) && child(folder(parent), path) instanceof FileNode file
+        return parent != null && real.isDirectory(parent) && child(directory(parent), path) instanceof FileNode file
                 ? file
                 : null;
     }
 
     /** A file was made. */
     FileNode created(Path path) throws IOException {
-        final FolderNode parent = parentOf(path);
+        final DirectoryNode parent = parentOf(path);
         final FileNode node = new FileNode(real, path, new byte[0]);
         parent.change(new Change(null, nameOf(path), node));
         return node;
     }
 
     /** A folder was made. */
-    void createdFolder(Path path) {
+    void createdDirectory(Path path) {
         try {
-            final FolderNode parent = parentOf(path);
-            parent.change(new Change(null, nameOf(path), new FolderNode()));
+            final DirectoryNode parent = parentOf(path);
+            parent.change(new Change(null, nameOf(path), new DirectoryNode()));
         } catch (final IOException e) {
             throw new IllegalStateException("path=" + path, e);
         }
@@ -288,15 +288,15 @@ final class PowerImage {
 
     /** A name will be given to something else. */
     void beforeRename(Path from, Path to) throws IOException {
-        if (child(parentOf(from), from) instanceof FolderNode folder) {
-            adoptAll(folder, from);
+        if (child(parentOf(from), from) instanceof DirectoryNode directory) {
+            adoptAll(directory, from);
         }
         beforeDelete(to);
     }
 
-    private void adoptAll(FolderNode folder, Path path) throws IOException {
+    private void adoptAll(DirectoryNode directory, Path path) throws IOException {
         for (final Path each : real.list(path)) {
-            if (child(folder, each) instanceof FolderNode inner) {
+            if (child(directory, each) instanceof DirectoryNode inner) {
                 adoptAll(inner, each);
             }
         }
@@ -304,8 +304,8 @@ final class PowerImage {
 
     /** Something has another name. */
     void renamed(Path from, Path to) throws IOException {
-        final FolderNode source = parentOf(from);
-        final FolderNode target = parentOf(to);
+        final DirectoryNode source = parentOf(from);
+        final DirectoryNode target = parentOf(to);
         final Node node = source.live.get(nameOf(from));
         if (node == null) {
             return;
@@ -322,8 +322,8 @@ final class PowerImage {
     private static void moved(Node node, Path to) {
         if (node instanceof FileNode file) {
             file.path = to;
-        } else if (node instanceof FolderNode folder) {
-            folder.live.forEach((name, child) -> moved(child, to.resolve(name)));
+        } else if (node instanceof DirectoryNode directory) {
+            directory.live.forEach((name, child) -> moved(child, to.resolve(name)));
         }
     }
 
@@ -336,7 +336,7 @@ final class PowerImage {
 
     /** A name is gone. */
     void deleted(Path path) throws IOException {
-        final FolderNode parent = parentOf(path);
+        final DirectoryNode parent = parentOf(path);
         final Node node = parent.live.get(nameOf(path));
         if (node != null) {
             parent.change(new Change(nameOf(path), null, node));
@@ -345,35 +345,35 @@ final class PowerImage {
 
     /** The entries of a folder are durable. */
     void synced(Path path) throws IOException {
-        final FolderNode folder = folder(path);
-        if (folder.pending.isEmpty()) {
+        final DirectoryNode directory = directory(path);
+        if (directory.pending.isEmpty()) {
             return;
         }
-        folder.durable.clear();
-        folder.durable.putAll(folder.live);
-        folder.pending.clear();
+        directory.durable.clear();
+        directory.durable.putAll(directory.live);
+        directory.pending.clear();
     }
 
     /** Writes what a power failure leaves; without a random the worst. */
     void write(Path source, Path target, @Nullable SplittableRandom random) throws IOException {
         real.createDirectories(target);
         if (real.isDirectory(source)) {
-            write(folder(source), source, target, random);
+            write(directory(source), source, target, random);
         }
     }
 
-    private void write(FolderNode folder, Path source, Path target, @Nullable SplittableRandom random)
+    private void write(DirectoryNode directory, Path source, Path target, @Nullable SplittableRandom random)
             throws IOException {
         real.createDirectories(target);
         if (real.isDirectory(source)) {
             for (final Path path : real.list(source)) {
-                child(folder, path);
+                child(directory, path);
             }
         }
-        final Map<String, Node> entries = new TreeMap<>(folder.durable);
+        final Map<String, Node> entries = new TreeMap<>(directory.durable);
         if (random != null) {
             final int keptPercent = new int[] {3, 30, 50, 70, 97}[random.nextInt(5)];
-            for (final Change change : folder.pending) {
+            for (final Change change : directory.pending) {
                 if (random.nextInt(100) < keptPercent) {
                     change.apply(entries);
                 }
@@ -386,7 +386,7 @@ final class PowerImage {
                     image.truncate(0);
                     image.write(ByteBuffer.wrap(file.afterPowerFailure(random)), 0);
                 }
-            } else if (entry.getValue() instanceof FolderNode inner) {
+            } else if (entry.getValue() instanceof DirectoryNode inner) {
                 write(inner, source.resolve(entry.getKey()), to, random);
             }
         }

@@ -25,7 +25,7 @@ class SystemFileSystemTest {
     private final FileSystem fileSystem = new SystemFileSystem();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static ByteBuffer bytes(int... values) {
         final ByteBuffer bytes = ByteBuffer.allocate(values.length);
@@ -44,7 +44,7 @@ class SystemFileSystemTest {
     // ST-31: an interrupted caller gets its bytes, stays interrupted, and nobody else's file is closed.
     @Test
     void shouldServeAnInterruptedCaller() throws IOException {
-        try (FileHandle file = fileSystem.open(folder.resolve("file"), OpenMode.CREATE)) {
+        try (FileHandle file = fileSystem.open(directory.resolve("file"), OpenMode.CREATE)) {
             Thread.currentThread().interrupt();
             file.write(bytes(1, 2, 3), 0);
             assertTrue(Thread.currentThread().isInterrupted());
@@ -68,7 +68,7 @@ class SystemFileSystemTest {
         for (int i = 0; i < content.length; i++) {
             content[i] = (byte) (i * 31);
         }
-        try (FileHandle file = fileSystem.open(folder.resolve("file"), OpenMode.CREATE)) {
+        try (FileHandle file = fileSystem.open(directory.resolve("file"), OpenMode.CREATE)) {
             file.write(ByteBuffer.wrap(content), 0);
             final AtomicBoolean isOver = new AtomicBoolean();
             final AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -101,7 +101,7 @@ class SystemFileSystemTest {
             final SplittableRandom random = new SplittableRandom(seed);
             final byte[] content = new byte[1 + random.nextInt(3000)];
             random.nextBytes(content);
-            final Path path = folder.resolve("short-" + seed);
+            final Path path = directory.resolve("short-" + seed);
             final FileChannel channel = FileChannel.open(
                     path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
             try (FileHandle file = new ChannelHandle(path, OpenMode.WRITE, new ShortChannel(channel, random))) {
@@ -116,7 +116,7 @@ class SystemFileSystemTest {
     // What the caller closed stays closed.
     @Test
     void shouldNotOpenAClosedFileAgain() throws IOException {
-        final FileHandle file = fileSystem.open(folder.resolve("file"), OpenMode.CREATE);
+        final FileHandle file = fileSystem.open(directory.resolve("file"), OpenMode.CREATE);
         file.close();
         file.close();
         assertThrows(ClosedChannelException.class, () -> file.write(bytes(1), 0));
@@ -126,10 +126,10 @@ class SystemFileSystemTest {
     // A file of another content under the same name is not taken for the one that was open.
     @Test
     void shouldNotTakeAnotherFileForTheOneThatWasOpen() throws IOException {
-        final Path path = folder.resolve("file");
+        final Path path = directory.resolve("file");
         try (FileHandle file = fileSystem.open(path, OpenMode.CREATE)) {
             file.write(bytes(1), 0);
-            fileSystem.rename(path, folder.resolve("renamed"));
+            fileSystem.rename(path, directory.resolve("renamed"));
             Files.write(path, new byte[] {9});
             assertArrayEquals(new byte[] {1}, read(file, 1));
             Thread.currentThread().interrupt();

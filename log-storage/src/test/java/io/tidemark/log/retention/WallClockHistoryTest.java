@@ -80,7 +80,7 @@ class WallClockHistoryTest {
 
     // A text that is none of ours is refused.
     @Test
-    void shouldRefuseAnythingButPairsOfNumbers() {
+    void shouldRejectAnythingButPairsOfNumbers() {
         for (final String text : List.of("1", "1@2,3", "a@b", ",", "1@2,")) {
             assertThrows(NumberFormatException.class, () -> WallClockHistory.parse(text), text);
         }

@@ -94,8 +94,8 @@ class IndexMemoryTest {
                 .indexIntervalBytes(1)
                 .build();
         final MappingCache cache = new MappingCache(1, 0);
-        final SegmentFolder folder =
-                new SegmentFolder(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
+        final SegmentDirectory folder =
+                new SegmentDirectory(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
         long second = 0;
         try (Log log = Log.open(directory, config)) {
             while (second == 0 || Files.notExists(folder.path(second, SegmentFileName.LOG))) {
@@ -117,7 +117,7 @@ class IndexMemoryTest {
         next.retire();
     }
 
-    private static Segment closed(SegmentFolder folder, long baseOffset) throws IOException {
+    private static Segment closed(SegmentDirectory folder, long baseOffset) throws IOException {
         final long bytes = Files.size(folder.path(baseOffset, SegmentFileName.LOG));
         return new Segment(folder, baseOffset, (int) bytes, null, null, true);
     }

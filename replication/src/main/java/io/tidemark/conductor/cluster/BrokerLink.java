@@ -61,7 +61,7 @@ public final class BrokerLink implements ConnectionHandler {
          *
          * @return its Hellos
          */
-        Hellos hellos();
+        Handshakes hellos();
 
         /**
          * The records.
@@ -304,7 +304,7 @@ public final class BrokerLink implements ConnectionHandler {
         } else if (frame.templateId() == UpdateStatesReplyEncoder.TEMPLATE_ID) {
             UpdateStatesReplyDecoder reply =
                     reader.updateStatesReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            answered(from, ErrorCode.of(reply.code()), reply.controllerEpoch());
+            replied(from, ErrorCode.of(reply.code()), reply.controllerEpoch());
             for (UpdateStatesReplyDecoder.LogEndsDecoder end : reply.logEnds()) {
                 office.logEnd(
                         new PartitionId(new UUID(end.topicIdHigh(), end.topicIdLow()), end.partition()),
@@ -330,7 +330,7 @@ public final class BrokerLink implements ConnectionHandler {
         send(from);
     }
 
-    private void answered(Connection from, ErrorCode code, long epoch) {
+    private void replied(Connection from, ErrorCode code, long epoch) {
         isOutstanding = false;
         if (code == ErrorCode.STALE_CONTROLLER_EPOCH) {
             office.superseded(epoch);

@@ -34,7 +34,7 @@ public record BrokerProfile(
      * @param kept since when the folder has kept what was written
      * @return what is written
      */
-    BrokerRegistration at(long incarnation, BrokerFolder.Kept kept) {
+    BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,
                 incarnation,

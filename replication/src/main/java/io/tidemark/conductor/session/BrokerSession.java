@@ -97,7 +97,7 @@ public final class BrokerSession {
          *
          * @param reason one line: what, where and what to do
          */
-        void refused(String reason);
+        void rejected(String reason);
 
         /**
          * An attempt failed; another will follow.
@@ -112,7 +112,7 @@ public final class BrokerSession {
 
     private final Coordination coordination;
     private final CoordinationCalls calls;
-    private final BrokerFolder folder;
+    private final BrokerDirectory directory;
     private final BrokerProfile profile;
     private final RandomGenerator random;
     private final Events events;
@@ -136,7 +136,7 @@ public final class BrokerSession {
      *
      * @param coordination the service
      * @param calls continues its calls on the conductor
-     * @param folder the broker's data folder
+     * @param directory the broker's data folder
      * @param profile what is registered
      * @param random spreads attempts, and names a new cluster
      * @param events who is told
@@ -144,13 +144,13 @@ public final class BrokerSession {
     public BrokerSession(
             Coordination coordination,
             CoordinationCalls calls,
-            BrokerFolder folder,
+            BrokerDirectory directory,
             BrokerProfile profile,
             RandomGenerator random,
             Events events) {
         this.coordination = coordination;
         this.calls = calls;
-        this.folder = folder;
+        this.directory = directory;
         this.profile = profile;
         this.random = random;
         this.events = events;
@@ -352,8 +352,8 @@ public final class BrokerSession {
 
     private void read(int current, Session with) {
         // Taken before the reads: a value that the broker learns later may be newer than their results.
-        long knownEpoch = folder.controllerEpoch();
-        MetadataCheckpoint knownCheckpoint = folder.metadataCheckpoint();
+        long knownEpoch = directory.controllerEpoch();
+        MetadataCheckpoint knownCheckpoint = directory.metadataCheckpoint();
         List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
         for (Key key : List.of(
                 MetadataKeys.CLUSTER_ID,
@@ -383,10 +383,10 @@ public final class BrokerSession {
     }
 
     private void decide(int current, Session with, Found found) {
-        if (found.clusterId().isEmpty() && folder.clusterId().isPresent()) {
+        if (found.clusterId().isEmpty() && directory.clusterId().isPresent()) {
             refuse("data folder belongs to another cluster, or the coordination store has lost its metadata:"
                     + " dataDirectory=" + profile.dataDirectory() + ", folderClusterId="
-                    + folder.clusterId().get()
+                    + directory.clusterId().get()
                     + ", storeClusterId=none; check the coordination URI and its path; if the store was lost, "
                     + StoreRollback.REPAIR);
             return;
@@ -415,7 +415,7 @@ public final class BrokerSession {
                     .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
                     .orElse(0L);
             // A registration that was lost on its way left its number in the folder, where numbers only grow.
-            long incarnation = Math.max(counted, folder.incarnation()) + 1;
+            long incarnation = Math.max(counted, directory.incarnation()) + 1;
             begin(current, with, clusterId, incarnation, found.incarnation());
         } catch (MetadataFormatException broken) {
             refuse("the coordination service holds a value that cannot be read: " + broken.getMessage());
@@ -423,7 +423,7 @@ public final class BrokerSession {
     }
 
     private @Nullable String storeProblem(String clusterId, Found found) {
-        Optional<String> known = folder.clusterId();
+        Optional<String> known = directory.clusterId();
         if (known.isPresent() && !known.get().equals(clusterId)) {
             return "data folder belongs to another cluster: dataDirectory=" + profile.dataDirectory()
                     + ", folderClusterId=" + known.get() + ", storeClusterId=" + clusterId
@@ -470,7 +470,7 @@ public final class BrokerSession {
 
     private void begin(int current, Session with, String clusterId, long incarnation, Optional<Entry> counter) {
         calls.then(
-                folder.beginIncarnation(clusterId, incarnation),
+                directory.beginIncarnation(clusterId, incarnation),
                 kept -> {
                     if (current == attempt) {
                         register(current, with, clusterId, profile.at(incarnation, kept), counter);
@@ -549,7 +549,7 @@ public final class BrokerSession {
     private void refuse(String reason) {
         endAttempt();
         state = State.CLOSED;
-        events.refused(reason);
+        events.rejected(reason);
     }
 
     private void failed(int current, Throwable failure) {

@@ -33,7 +33,7 @@ public final class RollbackDetector {
     private final Key key;
     private final Coordination coordination;
     private final CoordinationCalls calls;
-    private final BrokerFolder folder;
+    private final BrokerDirectory directory;
     private final BrokerSession.Events events;
 
     private @Nullable Registration registration;
@@ -52,12 +52,12 @@ public final class RollbackDetector {
             int brokerId,
             Coordination coordination,
             CoordinationCalls calls,
-            BrokerFolder folder,
+            BrokerDirectory directory,
             BrokerSession.Events events) {
         this.key = MetadataKeys.brokerCheckpoint(brokerId);
         this.coordination = coordination;
         this.calls = calls;
-        this.folder = folder;
+        this.directory = directory;
         this.events = events;
     }
 
@@ -118,14 +118,14 @@ public final class RollbackDetector {
         isInFlight = true;
         dueNs = nowNs + CHECK_INTERVAL_NS;
         if (isChanged && version != null) {
-            write(current, folder.metadataCheckpoint().sequence() + 1, version);
+            write(current, directory.metadataCheckpoint().sequence() + 1, version);
         } else {
             calls.then(coordination.get(key, ReadMode.LINEARIZABLE), found -> check(current, found), this::failed);
         }
     }
 
     private void check(Registration current, Optional<Entry> found) {
-        long confirmed = folder.metadataCheckpoint().sequence();
+        long confirmed = directory.metadataCheckpoint().sequence();
         String problem;
         try {
             // A rebuild removes the key, but only while brokers are stopped.
@@ -134,7 +134,7 @@ public final class RollbackDetector {
             problem = "the coordination service holds a value that cannot be read: " + corrupt.getMessage();
         }
         if (problem != null) {
-            events.refused(problem);
+            events.rejected(problem);
             finished(false);
         } else if (isChanged) {
             write(
@@ -159,7 +159,7 @@ public final class RollbackDetector {
                     if (result instanceof TxnResult.Committed committed) {
                         version = committed.versions().get(0);
                         hasWritten = true;
-                        folder.saveMetadataCheckpoint(
+                        directory.saveMetadataCheckpoint(
                                 new MetadataCheckpoint(current.self().incarnation(), sequence));
                     } else {
                         changed();

@@ -1,6 +1,6 @@
 package io.tidemark.conductor.cluster;
 
-import io.tidemark.conductor.office.VirtualCluster;
+import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Entry;

@@ -9,7 +9,7 @@ import io.tidemark.conductor.ConductorQueue;
 import io.tidemark.conductor.cluster.BrokersWatch;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.KnownBroker;
-import io.tidemark.conductor.office.VirtualCluster;
+import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
@@ -51,7 +51,7 @@ class BrokerSessionTest {
         assertEquals(
                 registration.clusterId(),
                 cluster.entry(MetadataKeys.CLUSTER_ID).orElseThrow().valueText());
-        assertEquals(registration.clusterId(), subject.folder.cluster.orElseThrow());
+        assertEquals(registration.clusterId(), subject.directory.cluster.orElseThrow());
         BrokerRegistration stored = stored(1);
         assertEquals(registration.broker(), stored);
         assertEquals(
@@ -79,14 +79,14 @@ class BrokerSessionTest {
 
     // CO-01: another broker with the same id is there; two of them must not take turns.
     @Test
-    void shouldRefuseToStartWhenTheIdIsInUseByAnotherFolder() {
+    void shouldRejectToStartWhenTheIdIsInUseByAnotherDirectory() {
         Subject other = new Subject(1, "folder-other");
         cluster.await("registered", () -> other.registered.size() == 1);
 
         Subject subject = new Subject(1, "folder-1");
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
-        String text = String.valueOf(subject.refused);
+        String text = String.valueOf(subject.rejected);
         assertTrue(
                 text.startsWith("broker id is in use by another data folder: brokerId=1, host=10.0.0.1, port=7001,"
                         + " storageId=folder-other, ownStorageId=folder-1; give each broker its own id"),
@@ -164,7 +164,7 @@ class BrokerSessionTest {
 
     // An operator deletes the registration by hand.
     @Test
-    void shouldRegisterAnewWhenItsKeyIsTakenAway() {
+    void shouldRegisterAgainWhenItsKeyIsTakenAway() {
         Subject subject = new Subject(1, "folder-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
@@ -191,32 +191,32 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldRefuseToStartWhenTheFolderBelongsToAnotherCluster() {
+    void shouldRejectToStartWhenTheDirectoryBelongsToAnotherCluster() {
         cluster.put(MetadataKeys.CLUSTER_ID, "cluster-b");
         Subject subject = new Subject(1, "folder-1");
-        subject.folder.cluster = Optional.of("cluster-a");
+        subject.directory.cluster = Optional.of("cluster-a");
 
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
         assertEquals(
                 "data folder belongs to another cluster: dataDirectory=data, folderClusterId=cluster-a,"
                         + " storeClusterId=cluster-b; check the coordination URI and its path, or use another data"
                         + " folder",
-                subject.refused);
+                subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
     }
 
     // The store was restored from an old backup: its controller epoch has gone back.
     @Test
-    void shouldRefuseToStartWhenTheStoreHasALowerControllerEpochThanTheFolder() {
+    void shouldRejectToStartWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
         Subject subject = new Subject(1, "folder-1");
-        subject.folder.epoch = 9;
+        subject.directory.epoch = 9;
 
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
-        String text = String.valueOf(subject.refused);
+        String text = String.valueOf(subject.rejected);
         assertTrue(
                 text.startsWith("the coordination service has gone back in time: key=/controller_epoch, storeEpoch=4,"
                         + " folderEpoch=9, dataDirectory=data; it was restored from an old backup"),
@@ -224,24 +224,24 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldRefuseToStartWhenTheFolderCannotNoteTheNewLife() {
+    void shouldRejectToStartWhenTheDirectoryCannotNoteTheNewIncarnation() {
         Subject subject = new Subject(1, "folder-1");
-        subject.folder.failure = new StorageException("disk is full: file=x");
+        subject.directory.failure = new StorageException("disk is full: file=x");
 
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
-        assertEquals("data folder cannot begin a new life: disk is full: file=x", subject.refused);
+        assertEquals("data folder cannot begin a new life: disk is full: file=x", subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
     }
 
     @Test
     void shouldNotCreateAClusterForABoundDirectory() {
         Subject subject = new Subject(1, "folder-1");
-        subject.folder.cluster = Optional.of("c1");
+        subject.directory.cluster = Optional.of("c1");
 
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
-        assertTrue(String.valueOf(subject.refused).contains("tidemark metadata rebuild"), subject.refused);
+        assertTrue(String.valueOf(subject.rejected).contains("tidemark metadata rebuild"), subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.CLUSTER_ID).isEmpty());
     }
 
@@ -250,11 +250,11 @@ class BrokerSessionTest {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.brokerIncarnation(1), "3");
         Subject subject = new Subject(1, "folder-1");
-        subject.folder.checkpoint = new MetadataCheckpoint(4, 1);
+        subject.directory.checkpoint = new MetadataCheckpoint(4, 1);
 
-        cluster.await("refused", () -> subject.refused != null);
+        cluster.await("refused", () -> subject.rejected != null);
 
-        assertTrue(String.valueOf(subject.refused).contains("stored=3, expected=4"), subject.refused);
+        assertTrue(String.valueOf(subject.rejected).contains("stored=3, expected=4"), subject.rejected);
     }
 
     // CO-07: coordination is away when the broker starts.
@@ -275,7 +275,7 @@ class BrokerSessionTest {
     // K-06: the session runs out in a long outage. What needs no session goes on, whatever attempts fail, and ends
     // before the next life is known to anybody.
     @Test
-    void shouldLetTheLifeGoOnUntilTheNextOneBegins() {
+    void shouldLetTheIncarnationGoOnUntilTheNextOneBegins() {
         Subject subject = new Subject(1, "folder-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
@@ -295,7 +295,7 @@ class BrokerSessionTest {
 
     // A registration that somebody took away is over at once, whatever the policy: the service can be reached.
     @Test
-    void shouldEndALifeThatWasTakenAway() {
+    void shouldEndAnIncarnationThatWasTakenAway() {
         Subject subject = new Subject(1, "folder-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
 
@@ -329,7 +329,7 @@ class BrokerSessionTest {
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         assertEquals(42, subject.registered.get(0).broker().incarnation());
-        assertEquals(42, subject.folder.incarnation);
+        assertEquals(42, subject.directory.incarnation);
     }
 
     private BrokerRegistration stored(int broker) {
@@ -343,10 +343,10 @@ class BrokerSessionTest {
         private final List<Registration> registered = new ArrayList<>();
         private final List<String> lost = new ArrayList<>();
         private final List<Throwable> failures = new ArrayList<>();
-        private final FakeFolder folder = new FakeFolder();
+        private final FakeDirectory directory = new FakeDirectory();
         private final Coordination client;
         private final BrokerSession session;
-        private @Nullable String refused;
+        private @Nullable String rejected;
         private @Nullable Runnable beforeBegin;
 
         private final List<String> lapsed = new ArrayList<>();
@@ -363,7 +363,7 @@ class BrokerSessionTest {
             session = new BrokerSession(
                     client,
                     new CoordinationCalls(queue),
-                    watchedFolder(),
+                    watchedDirectory(),
                     new BrokerProfile(
                             broker,
                             "10.0.0." + broker,
@@ -401,26 +401,26 @@ class BrokerSessionTest {
         }
 
         /** The folder; what a test wants to happen first does when a life begins. */
-        private BrokerFolder watchedFolder() {
-            return new BrokerFolder() {
+        private BrokerDirectory watchedDirectory() {
+            return new BrokerDirectory() {
                 @Override
                 public MetadataCheckpoint metadataCheckpoint() {
-                    return folder.metadataCheckpoint();
+                    return directory.metadataCheckpoint();
                 }
 
                 @Override
                 public void saveMetadataCheckpoint(MetadataCheckpoint next) {
-                    folder.saveMetadataCheckpoint(next);
+                    directory.saveMetadataCheckpoint(next);
                 }
 
                 @Override
                 public Optional<String> clusterId() {
-                    return folder.clusterId();
+                    return directory.clusterId();
                 }
 
                 @Override
                 public long incarnation() {
-                    return folder.incarnation();
+                    return directory.incarnation();
                 }
 
                 @Override
@@ -428,22 +428,22 @@ class BrokerSessionTest {
                     Runnable action = beforeBegin;
                     beforeBegin = null;
                     Optional.ofNullable(action).ifPresent(Runnable::run);
-                    return folder.beginIncarnation(id, incarnation);
+                    return directory.beginIncarnation(id, incarnation);
                 }
 
                 @Override
                 public CompletionStage<Void> noteLoss() {
-                    return folder.noteLoss();
+                    return directory.noteLoss();
                 }
 
                 @Override
                 public long controllerEpoch() {
-                    return folder.controllerEpoch();
+                    return directory.controllerEpoch();
                 }
 
                 @Override
                 public void controllerEpochSeen(long epoch) {
-                    folder.controllerEpochSeen(epoch);
+                    directory.controllerEpochSeen(epoch);
                 }
             };
         }
@@ -465,8 +465,8 @@ class BrokerSessionTest {
         }
 
         @Override
-        public void refused(String reason) {
-            refused = reason;
+        public void rejected(String reason) {
+            rejected = reason;
         }
 
         @Override

@@ -313,8 +313,8 @@ public final class ServiceCheck {
                 many.create(top.child("many").child(Integer.toString(i)), new byte[] {1});
             }
             committed(many);
-        } catch (TooLargeException refused) {
-            throw new CheckFailure(String.valueOf(refused.getMessage()));
+        } catch (TooLargeException rejected) {
+            throw new CheckFailure(String.valueOf(rejected.getMessage()));
         }
         return "a value of " + limits.maxValueBytes() + " bytes, and " + limits.maxTxnOps()
                 + " operations in a transaction";

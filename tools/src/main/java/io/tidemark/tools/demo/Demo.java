@@ -45,61 +45,61 @@ public final class Demo {
      */
     public boolean run() {
         DemoInput input = DemoInput.read(runId, options.input(), options.recordSize());
-        RunFolder folder = options.keep().isPresent()
-                ? RunFolder.kept(options.keep().get().toAbsolutePath())
-                : RunFolder.temporary();
-        Cluster cluster = openCluster(folder.path());
+        RunDirectory directory = options.keep().isPresent()
+                ? RunDirectory.kept(options.keep().get().toAbsolutePath())
+                : RunDirectory.temporary();
+        Cluster cluster = openCluster(directory.path());
         AtomicBoolean isCleaned = new AtomicBoolean();
         Shutdown hook = Shutdown.onSignal(() -> {
             narrator.fallSilent();
             cluster.destroy();
-            clean(isCleaned, cluster, folder::delete);
+            clean(isCleaned, cluster, directory::delete);
         });
         try {
-            narrator.tell("demo", "run %s, folder %s, input %s", runId, folder.path(), options.input());
-            DemoResult result = run(cluster, input, folder);
+            narrator.tell("demo", "run %s, folder %s, input %s", runId, directory.path(), options.input());
+            DemoResult result = run(cluster, input, directory);
             DemoReport.printTable(result, terminal.out());
             options.json().ifPresent(file -> DemoReport.writeJson(result, file));
             return result.problems().isEmpty();
         } finally {
-            clean(isCleaned, cluster, folder::close);
+            clean(isCleaned, cluster, directory::close);
             hook.close();
         }
     }
 
     /** Ends what was started, once: from this thread or from that of a signal. */
-    private static void clean(AtomicBoolean isCleaned, Cluster cluster, Runnable folderCleaner) {
+    private static void clean(AtomicBoolean isCleaned, Cluster cluster, Runnable directoryCleaner) {
         if (isCleaned.compareAndSet(false, true)) {
             try {
                 cluster.close();
             } finally {
-                folderCleaner.run();
+                directoryCleaner.run();
             }
         }
     }
 
-    private Cluster openCluster(Path folder) {
+    private Cluster openCluster(Path directory) {
         if (options.coordination().equals("local")) {
-            return new LocalCluster(folder, options.brokers(), random, narrator);
+            return new LocalCluster(directory, options.brokers(), random, narrator);
         }
         CoordinationPlace place = switch (options.coordination()) {
-            case "zk" -> new OwnZooKeeper(folder, narrator);
-            case "etcd" -> new OwnEtcd(folder, random, narrator);
+            case "zk" -> new ManagedZooKeeper(directory, narrator);
+            case "etcd" -> new ManagedEtcd(directory, random, narrator);
             default -> new UserCoordination(URI.create(options.coordination()), options.security(), runId);
         };
         List<String> subcommand =
-                options.embedded() ? EmbeddedWorkload.subcommand(folder, runId, options) : List.of("broker");
-        return new ProcessCluster(folder, options.brokers(), place, random, narrator, subcommand);
+                options.embedded() ? EmbeddedWorkload.subcommand(directory, runId, options) : List.of("broker");
+        return new ProcessCluster(directory, options.brokers(), place, random, narrator, subcommand);
     }
 
-    private DemoResult run(Cluster cluster, DemoInput input, RunFolder folder) {
+    private DemoResult run(Cluster cluster, DemoInput input, RunDirectory directory) {
         SendLedger sent =
                 new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
         Workload workload = options.embedded()
-                ? new EmbeddedWorkload(folder.path(), cluster, input, sent, narrator)
+                ? new EmbeddedWorkload(directory.path(), cluster, input, sent, narrator)
                 : new RemoteWorkload(input, sent, narrator);
         cluster.start();
-        folder.onUsed();
+        directory.onUsed();
         try (Coordination coordination = cluster.openCoordination();
                 ClusterWatch watch = ClusterWatch.open(coordination, DemoRun.TOPIC)) {
             DemoRun run = new DemoRun(options, cluster, watch, input, sent, narrator);

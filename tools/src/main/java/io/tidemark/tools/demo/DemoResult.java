@@ -100,11 +100,11 @@ record DemoResult(
             problems.add("the folders hold another number of records than was read: folders=" + replicas.records()
                     + ", read=" + reading.read());
         }
-        recovery.ifPresent(outage -> judgeOutage(outage, problems));
+        recovery.ifPresent(outage -> checkOutage(outage, problems));
         return problems;
     }
 
-    private void judgeOutage(Outage.Recovery outage, List<String> problems) {
+    private void checkOutage(Outage.Recovery outage, List<String> problems) {
         if (outage.inFlightAtKill() < DemoOptions.IN_FLIGHT_MIN) {
             problems.add("too few records were in flight at the kill: inFlightAtKill=" + outage.inFlightAtKill()
                     + ", min=" + DemoOptions.IN_FLIGHT_MIN);

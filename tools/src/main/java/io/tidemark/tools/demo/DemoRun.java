@@ -164,7 +164,7 @@ final class DemoRun {
      * @return the result
      */
     DemoResult finish() {
-        DemoResult.Replicas replicas = compareFolders();
+        DemoResult.Replicas replicas = compareDirectories();
         narrator.tell(
                 "compared",
                 "%,d batches on %d brokers: %s",
@@ -213,17 +213,17 @@ final class DemoRun {
         return state == null ? -1 : state.leaderEpoch();
     }
 
-    private DemoResult.Replicas compareFolders() {
+    private DemoResult.Replicas compareDirectories() {
         long batches = 0;
         long records = 0;
         Optional<String> difference = Optional.empty();
         try {
             for (Map.Entry<Integer, PartitionState> entry : watch.states().entrySet()) {
                 int partition = entry.getKey();
-                List<Path> folders = entry.getValue().assignment().stream()
+                List<Path> directories = entry.getValue().assignment().stream()
                         .map(broker -> cluster.dataFolder(broker).resolve(TOPIC + "-" + partition))
                         .toList();
-                ReplicaComparison.Result result = ReplicaComparison.compare(folders, endOffsets[partition]);
+                ReplicaComparison.Result result = ReplicaComparison.compare(directories, endOffsets[partition]);
                 batches += result.batches();
                 records += result.records();
                 difference = difference.or(() -> Optional.ofNullable(result.difference()));

@@ -74,13 +74,13 @@ public final class FailoverDrill {
      * @throws CommandFailure if a step could not be done
      */
     public boolean run() {
-        RunFolder folder = RunFolder.temporary();
+        RunDirectory directory = RunDirectory.temporary();
         CoordinationPlace place = options.isEtcd()
-                ? new OwnEtcd(folder.path(), random, narrator)
-                : new OwnZooKeeper(folder.path(), narrator);
+                ? new ManagedEtcd(directory.path(), random, narrator)
+                : new ManagedZooKeeper(directory.path(), narrator);
         long ttlMs = options.sessionTtl().toMillis();
         ProcessCluster cluster = new ProcessCluster(
-                folder.path(),
+                directory.path(),
                 3,
                 place,
                 random,
@@ -95,23 +95,23 @@ public final class FailoverDrill {
         Shutdown hook = Shutdown.onSignal(() -> {
             narrator.fallSilent();
             cluster.destroy();
-            clean(isCleaned, cluster, folder);
+            clean(isCleaned, cluster, directory);
         });
         try {
             cluster.start();
             return drill(cluster);
         } finally {
-            clean(isCleaned, cluster, folder);
+            clean(isCleaned, cluster, directory);
             hook.close();
         }
     }
 
-    private static void clean(AtomicBoolean isCleaned, Cluster cluster, RunFolder folder) {
+    private static void clean(AtomicBoolean isCleaned, Cluster cluster, RunDirectory directory) {
         if (isCleaned.compareAndSet(false, true)) {
             try {
                 cluster.close();
             } finally {
-                folder.delete();
+                directory.delete();
             }
         }
     }

@@ -6,7 +6,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Ports;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
  * of the store that is cut off, so that its session runs out: connections are reset and nothing is flushed.
  */
 final class LocalCluster implements Cluster {
-    private final Path folder;
+    private final Path directory;
     private final Narrator narrator;
     private final LocalStore store = LocalStore.create();
     private final Map<Integer, Integer> ports = new TreeMap<>();
@@ -39,20 +39,20 @@ final class LocalCluster implements Cluster {
     /**
      * Prepares.
      *
-     * @param folder where the brokers keep their folders
+     * @param directory where the brokers keep their folders
      * @param count how many brokers
      * @param random chooses ports
      * @param narrator tells what is started
      */
-    LocalCluster(Path folder, int count, RandomGenerator random, Narrator narrator) {
-        this.folder = folder;
+    LocalCluster(Path directory, int count, RandomGenerator random, Narrator narrator) {
+        this.directory = directory;
         this.narrator = narrator;
         IntStream.rangeClosed(1, count).forEach(broker -> ports.put(broker, Ports.findFree(random)));
     }
 
     @Override
     public void start() {
-        Folders.create(folder);
+        Directories.create(directory);
         ports.keySet().forEach(this::startBroker);
     }
 
@@ -116,7 +116,7 @@ final class LocalCluster implements Cluster {
 
     @Override
     public Path dataFolder(int broker) {
-        return folder.resolve("broker-" + broker);
+        return directory.resolve("broker-" + broker);
     }
 
     @Override

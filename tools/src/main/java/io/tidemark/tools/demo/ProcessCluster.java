@@ -4,7 +4,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +29,7 @@ final class ProcessCluster implements Cluster {
     private static final List<String> JVM_OPTIONS =
             List.of("-Xms64m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dtidemark.log.level=INFO");
 
-    private final Path folder;
+    private final Path directory;
     private final Narrator narrator;
     private final CoordinationPlace place;
     private final List<String> subcommand;
@@ -41,7 +41,7 @@ final class ProcessCluster implements Cluster {
     /**
      * Prepares.
      *
-     * @param folder where the brokers keep their folders and logs
+     * @param directory where the brokers keep their folders and logs
      * @param count how many brokers
      * @param place the coordination service; closed with the cluster
      * @param random chooses ports
@@ -49,13 +49,13 @@ final class ProcessCluster implements Cluster {
      * @param subcommand {@code broker} or a command that extends it, with any additional options
      */
     ProcessCluster(
-            Path folder,
+            Path directory,
             int count,
             CoordinationPlace place,
             RandomGenerator random,
             Narrator narrator,
             List<String> subcommand) {
-        this.folder = folder;
+        this.directory = directory;
         this.place = place;
         this.narrator = narrator;
         this.subcommand = List.copyOf(subcommand);
@@ -90,7 +90,7 @@ final class ProcessCluster implements Cluster {
     }
 
     private void startBroker(int broker) {
-        Folders.create(folder.resolve("logs"));
+        Directories.create(directory.resolve("logs"));
         List<String> arguments = new ArrayList<>(subcommand);
         arguments.addAll(List.of(
                 "--exit-with-parent",
@@ -112,7 +112,7 @@ final class ProcessCluster implements Cluster {
                 Tidemark.class,
                 JVM_OPTIONS,
                 arguments,
-                folder.resolve("logs").resolve("broker-" + broker + ".log"));
+                directory.resolve("logs").resolve("broker-" + broker + ".log"));
         ChildProcess child = startChild(command.name(), () -> ChildProcess.start(command));
         children.put(broker, child);
     }
@@ -167,7 +167,7 @@ final class ProcessCluster implements Cluster {
 
     @Override
     public Path dataFolder(int broker) {
-        return folder.resolve("broker-" + broker);
+        return directory.resolve("broker-" + broker);
     }
 
     @Override

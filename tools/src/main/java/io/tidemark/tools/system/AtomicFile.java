@@ -23,7 +23,7 @@ public final class AtomicFile {
                 Files.write(file, content);
             }
         } catch (IOException e) {
-            throw new CommandFailure("cannot write file=" + file + ": " + Folders.describe(e), e);
+            throw new CommandFailure("cannot write file=" + file + ": " + Directories.describe(e), e);
         }
     }
 

@@ -23,7 +23,7 @@ public final class LocalFiles {
             return Files.readAllBytes(file);
         } catch (IOException e) {
             throw new CommandFailure(
-                    "cannot read the " + what + ": file=" + file + ", cause=" + Folders.describe(e) + "; " + remedy, e);
+                    "cannot read the " + what + ": file=" + file + ", cause=" + Directories.describe(e) + "; " + remedy, e);
         }
     }
 
@@ -41,7 +41,7 @@ public final class LocalFiles {
             Files.writeString(file, text, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new CommandFailure(
-                    "cannot write the " + what + ": file=" + file + ", cause=" + Folders.describe(e) + "; " + remedy,
+                    "cannot write the " + what + ": file=" + file + ", cause=" + Directories.describe(e) + "; " + remedy,
                     e);
         }
     }
@@ -53,8 +53,8 @@ public final class LocalFiles {
      * @return false if it is a folder, or its folder cannot be written
      */
     public static boolean isWritable(Path file) {
-        Path folder = file.toAbsolutePath().getParent();
-        return folder != null && Files.isWritable(folder) && !Files.isDirectory(file);
+        Path directory = file.toAbsolutePath().getParent();
+        return directory != null && Files.isWritable(directory) && !Files.isDirectory(file);
     }
 
     /**

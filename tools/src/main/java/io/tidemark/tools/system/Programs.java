@@ -19,7 +19,7 @@ public final class Programs {
     public static Optional<Path> find(String name) {
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(String.valueOf(System.getenv("PATH")))
-                .map(folder -> Path.of(folder, name))
+                .map(directory -> Path.of(directory, name))
                 .filter(Files::isExecutable)
                 .findFirst();
     }

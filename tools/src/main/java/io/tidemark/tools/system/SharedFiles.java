@@ -23,7 +23,7 @@ public final class SharedFiles {
             Files.createDirectories(file.toAbsolutePath().getParent());
             Files.write(file, content);
         } catch (IOException e) {
-            throw new CommandFailure("cannot create a file: file=" + file + ", cause=" + Folders.describe(e), e);
+            throw new CommandFailure("cannot create a file: file=" + file + ", cause=" + Directories.describe(e), e);
         }
     }
 
@@ -38,7 +38,7 @@ public final class SharedFiles {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             return channel.map(FileChannel.MapMode.READ_WRITE, 0, channel.size());
         } catch (IOException e) {
-            throw new CommandFailure("cannot map a file: file=" + file + ", cause=" + Folders.describe(e), e);
+            throw new CommandFailure("cannot map a file: file=" + file + ", cause=" + Directories.describe(e), e);
         }
     }
 }

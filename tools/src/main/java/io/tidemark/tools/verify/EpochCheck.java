@@ -32,11 +32,11 @@ final class EpochCheck {
     /**
      * Prepares.
      *
-     * @param folder a partition folder
+     * @param directory a partition folder
      * @param findings receives what is wrong
      */
-    EpochCheck(Path folder, Consumer<Finding> findings) {
-        this.file = folder.resolve(FILE_NAME);
+    EpochCheck(Path directory, Consumer<Finding> findings) {
+        this.file = directory.resolve(FILE_NAME);
         this.findings = findings;
     }
 
@@ -77,7 +77,7 @@ final class EpochCheck {
             for (SmallFiles.Entry entry : SmallFiles.entries(file, text, FIELDS)) {
                 found.add(new Entry(entry.number(0), entry.number(1), entry.position()));
             }
-        } catch (DamagedLogException e) {
+        } catch (InvalidLogException e) {
             find(e.position(), "the history of epochs cannot be read: " + e.what());
             return;
         }

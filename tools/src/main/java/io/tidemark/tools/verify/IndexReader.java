@@ -41,7 +41,7 @@ final class IndexReader {
      *
      * @param file for which {@link #isIndex} says true
      * @return one map from field names to values per entry, in their order
-     * @throws DamagedLogException if the file has no whole number of entries, or entries do not grow
+     * @throws InvalidLogException if the file has no whole number of entries, or entries do not grow
      * @throws IOException if it cannot be read
      */
     static List<Map<String, Object>> read(Path file) throws IOException {
@@ -71,14 +71,14 @@ final class IndexReader {
                 entry.put("position", bytes.getInt());
             }
             if (offset <= before) {
-                throw new DamagedLogException(
+                throw new InvalidLogException(
                         "entries of an index do not grow: offset=" + offset + ", before=" + before, file, at);
             }
             before = offset;
             entries.add(entry);
         }
         if (bytes.hasRemaining()) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "an index ends inside an entry: left=" + bytes.remaining(), file, bytes.position());
         }
         return entries;
@@ -106,9 +106,9 @@ final class IndexReader {
         return Files.exists(file.resolveSibling(name.substring(0, name.indexOf('.')) + ".summary"));
     }
 
-    private static Map<String, Object> summary(Path file, ByteBuffer bytes) throws DamagedLogException {
+    private static Map<String, Object> summary(Path file, ByteBuffer bytes) throws InvalidLogException {
         if (bytes.remaining() != SUMMARY_LENGTH) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "a summary has another length: size=" + bytes.remaining() + ", expected=" + SUMMARY_LENGTH,
                     file,
                     0);

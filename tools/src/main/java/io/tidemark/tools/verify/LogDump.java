@@ -79,7 +79,7 @@ public final class LogDump {
      *
      * @param path the file or folder
      * @throws NoSuchFileException if there is no such file or folder, or no segment file in it, or it is another file
-     * @throws DamagedLogException if a file holds no valid batches
+     * @throws InvalidLogException if a file holds no valid batches
      * @throws IOException if a file cannot be read
      */
     public void print(Path path) throws IOException {
@@ -113,9 +113,9 @@ public final class LogDump {
         }
     }
 
-    private static List<Path> partitionsOf(Path folder) throws IOException {
+    private static List<Path> partitionsOf(Path directory) throws IOException {
         List<Path> partitions = new ArrayList<>();
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder, Files::isDirectory)) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, Files::isDirectory)) {
             for (Path entry : entries) {
                 if (!PartitionReader.segmentsOf(entry).isEmpty()) {
                     partitions.add(entry);

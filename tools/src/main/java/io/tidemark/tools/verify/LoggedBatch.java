@@ -253,9 +253,9 @@ public final class LoggedBatch {
      *
      * @param opener opens them if they are compressed
      * @return a cursor before the first record
-     * @throws DamagedLogException if the records are compressed and cannot be opened
+     * @throws InvalidLogException if the records are compressed and cannot be opened
      */
-    public RecordWalk records(BatchOpener opener) throws DamagedLogException {
+    public RecordWalk records(BatchOpener opener) throws InvalidLogException {
         if ((attributes() & 7) == 0) {
             return new RecordWalk(this, bytes.duplicate().position(HEADER_LENGTH));
         }
@@ -264,21 +264,21 @@ public final class LoggedBatch {
             bytes.duplicate().clear().get(batch);
             return new RecordWalk(this, opener.open(batch));
         } catch (IllegalArgumentException e) {
-            throw new DamagedLogException("the records cannot be opened: " + e.getMessage(), file, position);
+            throw new InvalidLogException("the records cannot be opened: " + e.getMessage(), file, position);
         }
     }
 
     /**
      * Checks what the header says of itself.
      *
-     * @throws DamagedLogException if the version, the checksum or a count is wrong
+     * @throws InvalidLogException if the version, the checksum or a count is wrong
      */
-    void check() throws DamagedLogException {
+    void check() throws InvalidLogException {
         if (magic() != 2) {
-            throw new DamagedLogException("unknown batch format: magic=" + magic() + ", expected=2", file, position);
+            throw new InvalidLogException("unknown batch format: magic=" + magic() + ", expected=2", file, position);
         }
         if (storedChecksum() != computedChecksum()) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     String.format(
                             "batch checksum mismatch: baseOffset=%d, expected=0x%08x, actual=0x%08x",
                             baseOffset(), storedChecksum(), computedChecksum()),
@@ -286,7 +286,7 @@ public final class LoggedBatch {
                     position);
         }
         if (recordCount() < 0 || lastOffsetDelta() < 0 || recordCount() > (long) lastOffsetDelta() + 1) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "batch counts do not fit: baseOffset=" + baseOffset() + ", recordCount=" + recordCount()
                             + ", lastOffsetDelta=" + lastOffsetDelta(),
                     file,

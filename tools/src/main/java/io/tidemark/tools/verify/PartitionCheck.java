@@ -32,7 +32,7 @@ final class PartitionCheck {
         void run() throws IOException;
     }
 
-    private final Path folder;
+    private final Path directory;
     private final StopState stop;
     private final boolean gapsAllowed;
     private final RecordCheck records;
@@ -48,19 +48,19 @@ final class PartitionCheck {
     /**
      * Prepares.
      *
-     * @param folder a partition folder
+     * @param directory a partition folder
      * @param stop how it was left
      * @param gapsAllowed whether offsets may be missing between batches
      * @param records checks the records of each batch
      * @param findings receives what is wrong
      */
-    PartitionCheck(Path folder, StopState stop, boolean gapsAllowed, RecordCheck records, Consumer<Finding> findings) {
-        this.folder = folder;
+    PartitionCheck(Path directory, StopState stop, boolean gapsAllowed, RecordCheck records, Consumer<Finding> findings) {
+        this.directory = directory;
         this.stop = stop;
         this.gapsAllowed = gapsAllowed;
         this.records = records;
         this.findings = findings;
-        this.epochs = new EpochCheck(folder, findings);
+        this.epochs = new EpochCheck(directory, findings);
     }
 
     private void find(Path file, long position, String what, String advice) {
@@ -75,14 +75,14 @@ final class PartitionCheck {
     void run() throws IOException {
         checkNames();
         checkMetadata();
-        List<Path> segments = PartitionReader.segmentsOf(folder);
+        List<Path> segments = PartitionReader.segmentsOf(directory);
         if (segments.isEmpty()) {
-            find(folder, 0, "the folder of a log holds no segment", Finding.LOST);
+            find(directory, 0, "the folder of a log holds no segment", Finding.LOST);
             return;
         }
         if (stop.isClean()) {
             // They are not forced: after an unclean stop they may hold anything, and are compared before they are used.
-            snapshots = new SnapshotCheck(folder, findings);
+            snapshots = new SnapshotCheck(directory, findings);
         }
         checkSize(segments);
         startOffset = baseOffset(segments.get(0));
@@ -106,7 +106,7 @@ final class PartitionCheck {
         }
         if (sizeBytes < stop.closedSizeBytes()) {
             find(
-                    folder,
+                    directory,
                     0,
                     "the log is smaller than when it was closed: sizeBytes=" + sizeBytes + ", expectedBytes="
                             + stop.closedSizeBytes(),
@@ -115,7 +115,7 @@ final class PartitionCheck {
     }
 
     private void checkNames() throws IOException {
-        for (Path entry : entriesOf(folder)) {
+        for (Path entry : entriesOf(directory)) {
             String name = String.valueOf(entry.getFileName());
             if (Files.isDirectory(entry)) {
                 find(entry, 0, "foreign folder in the folder of a log", "move it away");
@@ -157,7 +157,7 @@ final class PartitionCheck {
                         .require("bootId", "an id", id -> !id.isEmpty())
                         .require("mountId", "an id", id -> !id.isEmpty());
             }
-        } catch (DamagedLogException damaged) {
+        } catch (InvalidLogException damaged) {
             find(file, damaged.position(), "mark of a recovery is damaged: " + damaged.what(), advice);
         }
     }
@@ -168,7 +168,7 @@ final class PartitionCheck {
             if (text != null) {
                 SmallFiles.unsealed(file, text);
             }
-        } catch (DamagedLogException corrupt) {
+        } catch (InvalidLogException corrupt) {
             find(
                     file,
                     corrupt.position(),
@@ -188,13 +188,13 @@ final class PartitionCheck {
     /**
      * The entries of a folder.
      *
-     * @param folder to list
+     * @param directory to list
      * @return paths, sorted by name
      * @throws IOException if it cannot be read
      */
-    static List<Path> entriesOf(Path folder) throws IOException {
+    static List<Path> entriesOf(Path directory) throws IOException {
         List<Path> entries = new ArrayList<>();
-        try (DirectoryStream<Path> found = Files.newDirectoryStream(folder)) {
+        try (DirectoryStream<Path> found = Files.newDirectoryStream(directory)) {
             found.forEach(entries::add);
         }
         entries.sort(null);
@@ -214,7 +214,7 @@ final class PartitionCheck {
     }
 
     private void checkMetadata() throws IOException {
-        Path file = folder.resolve(METADATA);
+        Path file = directory.resolve(METADATA);
         String text = SmallFiles.read(file);
         if (text == null) {
             find(file, 0, "the file with the topic id is missing", "restore it; a broker moves such a folder aside");
@@ -358,7 +358,7 @@ final class PartitionCheck {
                         .require("sizeBytes", "a number", size -> SmallFiles.number(size) >= 0);
                 return check.isGood() ? check.number("sizeBytes") : Long.MAX_VALUE;
             }
-        } catch (DamagedLogException damaged) {
+        } catch (InvalidLogException damaged) {
             find(mark, damaged.position(), "mark of a truncation is damaged: " + damaged.what(), Finding.FETCH);
         }
         return Long.MAX_VALUE;

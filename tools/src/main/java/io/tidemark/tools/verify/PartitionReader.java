@@ -35,14 +35,14 @@ public final class PartitionReader implements AutoCloseable {
     /**
      * Finds the segments of a folder.
      *
-     * @param folder a partition folder
+     * @param directory a partition folder
      * @return its {@code .log} files in the order of their base offsets, may be empty
      * @throws NoSuchFileException if there is no such folder
      * @throws IOException if it cannot be listed
      */
-    public static List<Path> segmentsOf(Path folder) throws IOException {
+    public static List<Path> segmentsOf(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder, "*.log")) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, "*.log")) {
             for (Path entry : entries) {
                 if (isSegment(entry)) {
                     files.add(entry);
@@ -70,7 +70,7 @@ public final class PartitionReader implements AutoCloseable {
      * Reads the next batch.
      *
      * @return the batch, or null after the last one of the last segment
-     * @throws DamagedLogException if bytes are no valid batch, or offsets or epochs go back
+     * @throws InvalidLogException if bytes are no valid batch, or offsets or epochs go back
      * @throws IOException if a file cannot be read
      */
     public @Nullable LoggedBatch next() throws IOException {
@@ -118,16 +118,16 @@ public final class PartitionReader implements AutoCloseable {
         return opened;
     }
 
-    private void checkOrder(LoggedBatch batch) throws DamagedLogException {
+    private void checkOrder(LoggedBatch batch) throws InvalidLogException {
         long lowest = Math.max(endOffset, baseOffset(batch.file()));
         if (batch.baseOffset() < lowest) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "offsets go back: baseOffset=" + batch.baseOffset() + ", expected at least=" + lowest,
                     batch.file(),
                     batch.position());
         }
         if (batch.leaderEpoch() < lastEpoch) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "leader epochs go back: baseOffset=" + batch.baseOffset() + ", leaderEpoch=" + batch.leaderEpoch()
                             + ", before=" + lastEpoch,
                     batch.file(),

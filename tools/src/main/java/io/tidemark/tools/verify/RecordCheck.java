@@ -25,9 +25,9 @@ final class RecordCheck {
      * Checks the records of a batch whose checksum and counts are right.
      *
      * @param batch the batch
-     * @throws DamagedLogException if they are not what the header says, or cannot be opened
+     * @throws InvalidLogException if they are not what the header says, or cannot be opened
      */
-    void check(LoggedBatch batch) throws DamagedLogException {
+    void check(LoggedBatch batch) throws InvalidLogException {
         try {
             walk(batch);
         } catch (NoCodecException e) {
@@ -42,14 +42,14 @@ final class RecordCheck {
         }
     }
 
-    private void walk(LoggedBatch batch) throws DamagedLogException {
+    private void walk(LoggedBatch batch) throws InvalidLogException {
         RecordWalk walk = batch.records(opener);
         long greatest = Long.MIN_VALUE;
         for (LoggedRecord record = walk.next(); record != null; record = walk.next()) {
             greatest = Math.max(greatest, record.timestamp());
         }
         if (batch.recordCount() > 0 && !batch.isAppendTime() && greatest != batch.maxTimestamp()) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "batch says another greatest timestamp than its records: baseOffset=" + batch.baseOffset()
                             + ", maxTimestamp=" + batch.maxTimestamp() + ", actual=" + greatest,
                     batch.file(),

@@ -36,9 +36,9 @@ public final class RecordWalk {
      * Reads the next record.
      *
      * @return the record, or null after the last one
-     * @throws DamagedLogException if the records are not what the header says
+     * @throws InvalidLogException if the records are not what the header says
      */
-    public @Nullable LoggedRecord next() throws DamagedLogException {
+    public @Nullable LoggedRecord next() throws InvalidLogException {
         if (read == batch.recordCount()) {
             if (in.hasRemaining()) {
                 throw damaged("bytes are left behind the last record: left=" + in.remaining());
@@ -54,7 +54,7 @@ public final class RecordWalk {
         }
     }
 
-    private LoggedRecord readRecord() throws DamagedLogException {
+    private LoggedRecord readRecord() throws InvalidLogException {
         int length = readVarint();
         if (length < 0 || length > in.remaining()) {
             throw damaged("a record ends behind its batch: record=" + read + ", length=" + length);
@@ -79,7 +79,7 @@ public final class RecordWalk {
         return new LoggedRecord(batch.baseOffset() + delta, timestamp, key, value, headers);
     }
 
-    private List<LoggedRecord.Header> readHeaders() throws DamagedLogException {
+    private List<LoggedRecord.Header> readHeaders() throws InvalidLogException {
         int count = readVarint();
         if (count < 0 || count > in.remaining() / 2) {
             throw damaged("a record has an impossible number of headers: record=" + read + ", headers=" + count);
@@ -96,7 +96,7 @@ public final class RecordWalk {
         return headers;
     }
 
-    private @Nullable ByteBuffer readBytes() throws DamagedLogException {
+    private @Nullable ByteBuffer readBytes() throws InvalidLogException {
         int length = readVarint();
         if (length < 0) {
             return null;
@@ -109,15 +109,15 @@ public final class RecordWalk {
         return bytes;
     }
 
-    private int readVarint() throws DamagedLogException {
+    private int readVarint() throws InvalidLogException {
         return (int) readZigZag(VARINT_SHIFT_MAX);
     }
 
-    private long readVarlong() throws DamagedLogException {
+    private long readVarlong() throws InvalidLogException {
         return readZigZag(VARLONG_SHIFT_MAX);
     }
 
-    private long readZigZag(int shiftMax) throws DamagedLogException {
+    private long readZigZag(int shiftMax) throws InvalidLogException {
         long raw = 0;
         for (int shift = 0; shift <= shiftMax; shift += 7) {
             byte next = in.get();
@@ -129,8 +129,8 @@ public final class RecordWalk {
         throw damaged("a variable-length number does not end: record=" + read);
     }
 
-    private DamagedLogException damaged(String what) {
-        return new DamagedLogException(
+    private InvalidLogException damaged(String what) {
+        return new InvalidLogException(
                 what + ", baseOffset=" + batch.baseOffset() + ", recordCount=" + batch.recordCount(),
                 batch.file(),
                 batch.position());

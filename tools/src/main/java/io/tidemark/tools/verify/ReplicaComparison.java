@@ -35,18 +35,18 @@ public final class ReplicaComparison {
     /**
      * Compares the folders.
      *
-     * @param folders the partition folders of all replicas, at least one
+     * @param directories the partition folders of all replicas, at least one
      * @param toOffset the exclusive end of the comparison, such as the high watermark
      * @return what was found; a damaged file is a difference too
      * @throws IOException if a folder cannot be read
      */
-    public static Result compare(List<Path> folders, long toOffset) throws IOException {
+    public static Result compare(List<Path> directories, long toOffset) throws IOException {
         List<PartitionReader> readers = new ArrayList<>();
         try {
-            for (Path folder : folders) {
-                readers.add(new PartitionReader(PartitionReader.segmentsOf(folder)));
+            for (Path directory : directories) {
+                readers.add(new PartitionReader(PartitionReader.segmentsOf(directory)));
             }
-            return compare(folders, readers, toOffset);
+            return compare(directories, readers, toOffset);
         } finally {
             for (PartitionReader reader : readers) {
                 reader.close();
@@ -54,19 +54,19 @@ public final class ReplicaComparison {
         }
     }
 
-    private static Result compare(List<Path> folders, List<PartitionReader> readers, long toOffset) throws IOException {
+    private static Result compare(List<Path> directories, List<PartitionReader> readers, long toOffset) throws IOException {
         long batches = 0;
         long records = 0;
         try {
             while (readers.get(0).endOffset() < toOffset) {
                 LoggedBatch first = readers.get(0).next();
                 if (first == null) {
-                    return new Result(batches, records, endsEarly(folders.get(0), readers.get(0), toOffset));
+                    return new Result(batches, records, endsEarly(directories.get(0), readers.get(0), toOffset));
                 }
                 for (int i = 1; i < readers.size(); i++) {
                     LoggedBatch other = readers.get(i).next();
                     if (other == null) {
-                        return new Result(batches, records, endsEarly(folders.get(i), readers.get(i), toOffset));
+                        return new Result(batches, records, endsEarly(directories.get(i), readers.get(i), toOffset));
                     }
                     if (!first.hasSameBytes(other)) {
                         return new Result(batches, records, "batches differ: " + place(first) + " and " + place(other));
@@ -76,13 +76,13 @@ public final class ReplicaComparison {
                 records += first.recordCount();
             }
             return new Result(batches, records, null);
-        } catch (DamagedLogException damaged) {
+        } catch (InvalidLogException damaged) {
             return new Result(batches, records, damaged.getMessage());
         }
     }
 
-    private static String endsEarly(Path folder, PartitionReader reader, long toOffset) {
-        return "a replica ends below the high watermark: folder=" + folder + ", endOffset=" + reader.endOffset()
+    private static String endsEarly(Path directory, PartitionReader reader, long toOffset) {
+        return "a replica ends below the high watermark: folder=" + directory + ", endOffset=" + reader.endOffset()
                 + ", highWatermark=" + toOffset;
     }
 

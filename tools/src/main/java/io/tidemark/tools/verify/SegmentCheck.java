@@ -47,7 +47,7 @@ final class SegmentCheck implements AutoCloseable {
      * @throws IOException if the file cannot be read
      */
     @Nullable
-    LoggedBatch next(Consumer<DamagedLogException> findings) throws IOException {
+    LoggedBatch next(Consumer<InvalidLogException> findings) throws IOException {
         long left = limit - position;
         if (left == 0) {
             return null;
@@ -71,7 +71,7 @@ final class SegmentCheck implements AutoCloseable {
         try {
             batch.check();
             records.check(batch);
-        } catch (DamagedLogException damaged) {
+        } catch (InvalidLogException damaged) {
             findings.accept(damaged);
         }
         return batch;
@@ -130,7 +130,7 @@ final class SegmentCheck implements AutoCloseable {
             }
             window.flip();
             if (window.limit() < count) {
-                throw new DamagedLogException(
+                throw new InvalidLogException(
                         "the file became shorter while it was read: stop the broker first", file, from);
             }
         }

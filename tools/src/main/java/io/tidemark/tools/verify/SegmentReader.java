@@ -43,7 +43,7 @@ public final class SegmentReader implements AutoCloseable {
      * Reads the next batch and checks its checksum and counts.
      *
      * @return the batch, or null at the end
-     * @throws DamagedLogException if the bytes are no valid batch
+     * @throws InvalidLogException if the bytes are no valid batch
      * @throws IOException if the file cannot be read
      */
     public @Nullable LoggedBatch next() throws IOException {
@@ -61,7 +61,7 @@ public final class SegmentReader implements AutoCloseable {
         }
         long size = (long) batchLength + LoggedBatch.LENGTH_OVERHEAD;
         if (size < LoggedBatch.HEADER_LENGTH || size > fileSize - position) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "a batch does not fit into its file: baseOffset=" + baseOffset + ", size=" + size + ", left="
                             + (fileSize - position),
                     file,
@@ -94,7 +94,7 @@ public final class SegmentReader implements AutoCloseable {
             ByteBuffer bytes = viewAt(at, count);
             while (bytes.hasRemaining()) {
                 if (bytes.get() != 0) {
-                    throw new DamagedLogException(otherwise, file, position);
+                    throw new InvalidLogException(otherwise, file, position);
                 }
             }
             at += count;

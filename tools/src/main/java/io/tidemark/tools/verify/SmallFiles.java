@@ -23,7 +23,7 @@ final class SmallFiles {
      *
      * @param file the file
      * @return its text, null if there is no such file
-     * @throws DamagedLogException if it is larger than any such file
+     * @throws InvalidLogException if it is larger than any such file
      * @throws IOException if it cannot be read
      */
     static @Nullable String read(Path file) throws IOException {
@@ -32,7 +32,7 @@ final class SmallFiles {
         }
         long size = Files.size(file);
         if (size > SIZE_MAX) {
-            throw new DamagedLogException("file is larger than any file of its name: size=" + size, file, 0);
+            throw new InvalidLogException("file is larger than any file of its name: size=" + size, file, 0);
         }
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
@@ -69,18 +69,18 @@ final class SmallFiles {
      * @param file where the text was read
      * @param text the text
      * @return the lines before the seal
-     * @throws DamagedLogException if the seal is missing or does not match
+     * @throws InvalidLogException if the seal is missing or does not match
      */
-    static String unsealed(Path file, String text) throws DamagedLogException {
+    static String unsealed(Path file, String text) throws InvalidLogException {
         int seal = text.lastIndexOf(SEAL);
         if (seal < 0) {
-            throw new DamagedLogException("the line with the checksum is missing: field=crc32c", file, 0);
+            throw new InvalidLogException("the line with the checksum is missing: field=crc32c", file, 0);
         }
         CRC32C crc = new CRC32C();
         crc.update(text.substring(0, seal).getBytes(StandardCharsets.UTF_8));
         String expected = String.format("%s%08x%n", SEAL, crc.getValue()).replace("\r", "");
         if (!text.substring(seal).equals(expected)) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "checksum mismatch: field=crc32c, stored="
                             + text.substring(seal + SEAL.length()).strip() + ", actual="
                             + expected.substring(SEAL.length()).strip(),
@@ -135,15 +135,15 @@ final class SmallFiles {
      * @param text the text
      * @param names of the fields of each entry; all but one named {@code topic} are numbers
      * @return the entries
-     * @throws DamagedLogException if the text is not of this form
+     * @throws InvalidLogException if the text is not of this form
      */
-    static List<Entry> entries(Path file, String text, List<String> names) throws DamagedLogException {
+    static List<Entry> entries(Path file, String text, List<String> names) throws InvalidLogException {
         List<Line> lines = lines(text);
         if (lines.size() < 2 || !lines.get(0).text().equals("0")) {
-            throw new DamagedLogException("no checkpoint: field=version, the first line is not 0", file, 0);
+            throw new InvalidLogException("no checkpoint: field=version, the first line is not 0", file, 0);
         }
         if (number(lines.get(1).text()) != lines.size() - 2) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "checkpoint has another number of entries than it says: field=entries, stored="
                             + lines.get(1).text() + ", actual=" + (lines.size() - 2),
                     file,
@@ -153,7 +153,7 @@ final class SmallFiles {
         for (Line line : lines.subList(2, lines.size())) {
             List<String> fields = List.of(line.text().split(" ", -1));
             if (fields.size() != names.size()) {
-                throw new DamagedLogException(
+                throw new InvalidLogException(
                         "no entry of a checkpoint: fields=" + fields.size() + ", expected=" + names + ", line='"
                                 + line.text() + "'",
                         file,
@@ -162,7 +162,7 @@ final class SmallFiles {
             for (int i = 0; i < names.size(); i++) {
                 boolean isTopic = names.get(i).equals("topic");
                 if (isTopic ? !fields.get(i).matches("[a-zA-Z0-9._-]{1,249}") : number(fields.get(i)) < 0) {
-                    throw new DamagedLogException(
+                    throw new InvalidLogException(
                             "no entry of a checkpoint: field=" + names.get(i) + ", line='" + line.text() + "'",
                             file,
                             line.position());

@@ -30,13 +30,13 @@ final class SnapshotCheck {
     /**
      * Reads the snapshots of a log.
      *
-     * @param folder of the log
+     * @param directory of the log
      * @param findings receives what is wrong
      * @throws IOException if one cannot be read
      */
-    SnapshotCheck(Path folder, Consumer<Finding> findings) throws IOException {
+    SnapshotCheck(Path directory, Consumer<Finding> findings) throws IOException {
         this.findings = findings;
-        for (Path file : PartitionCheck.entriesOf(folder)) {
+        for (Path file : PartitionCheck.entriesOf(directory)) {
             String name = String.valueOf(file.getFileName());
             if (name.matches("\\d{20}\\" + SnapshotReader.SUFFIX)) {
                 read(file, Long.parseLong(name.substring(0, 20)));
@@ -57,7 +57,7 @@ final class SnapshotCheck {
                             .add(new Claim(file, entry));
                 }
             }
-        } catch (DamagedLogException damaged) {
+        } catch (InvalidLogException damaged) {
             find(file, damaged.position(), damaged.what());
         }
     }

@@ -68,18 +68,18 @@ final class SnapshotReader {
      * Reads a file.
      *
      * @param file the file
-     * @throws DamagedLogException if it is no snapshot
+     * @throws InvalidLogException if it is no snapshot
      * @throws IOException if it cannot be read
      */
     SnapshotReader(Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         if (bytes.limit() < ENTRIES || bytes.getShort(0) != 1) {
-            throw new DamagedLogException("snapshot is of no known version", file, 0);
+            throw new InvalidLogException("snapshot is of no known version", file, 0);
         }
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate().position(6));
         if (bytes.getInt(2) != (int) crc.getValue()) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     String.format(
                             "snapshot checksum mismatch: field=crc, stored=%08x, actual=%08x",
                             bytes.getInt(2), crc.getValue()),
@@ -89,7 +89,7 @@ final class SnapshotReader {
         int count = bytes.getInt(6);
         long behind = bytes.limit() - ENTRIES - (long) ENTRY_LENGTH * count;
         if (count < 0 || (behind != 0 && behind != PROOF_LENGTH)) {
-            throw new DamagedLogException(
+            throw new InvalidLogException(
                     "snapshot has another size than its entries: entries=" + count + ", sizeBytes=" + bytes.limit(),
                     file,
                     6);

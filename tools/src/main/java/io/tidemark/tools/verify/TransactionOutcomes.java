@@ -63,7 +63,7 @@ final class TransactionOutcomes {
                     add(batch, marker(record.key()));
                 }
             }
-        } catch (DamagedLogException e) {
+        } catch (InvalidLogException e) {
             // The dump prints the batches before the corruption, and reports it when it gets there.
         }
     }

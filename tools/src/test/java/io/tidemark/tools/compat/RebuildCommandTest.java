@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.tools.CommandRun;
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class RebuildCommandTest {
     @ValueSource(strings = {"clean", "killed"})
     void shouldServeReleasedDataAfterTheStoreIsLost(String sample) throws Exception {
         ReleasedFiles.extract(sample, root);
-        Folders.delete(root.resolve("coordination"));
+        Directories.delete(root.resolve("coordination"));
         Map<Path, Integer> before = checksums();
         expect(0, "retention is unlimited", rebuild("--dry-run", "broker-1", "broker-2", "broker-3"));
         assertEquals(before, checksums());
@@ -77,7 +77,7 @@ class RebuildCommandTest {
     @Test
     void shouldRequireConsentForAMissingDirectoryAndACorruptLog() throws Exception {
         ReleasedFiles.extract("clean", root);
-        Folders.delete(root.resolve("broker-3"));
+        Directories.delete(root.resolve("broker-3"));
         Files.delete(root.resolve("broker-1/orders-0/00000000000000000000.log"));
 
         expect(1, "does not exist", rebuild("broker-1", "broker-2", "broker-3"));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.client.Client;
-import io.tidemark.tools.system.Folders;
+import io.tidemark.tools.system.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -33,7 +33,7 @@ final class ReleaseRecorder {
         for (String sample : List.of("clean", "killed", "zookeeper")) {
             record(scratch.resolve(sample), sample, output.resolve(sample + ".zip"));
         }
-        Folders.delete(scratch);
+        Directories.delete(scratch);
     }
 
     private static List<String> api() {

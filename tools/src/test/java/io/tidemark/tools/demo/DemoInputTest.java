@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The records of a run must be unlike each other and tell any change of a byte. */
 class DemoInputTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     // Lines come again, records do not.
     @Test
@@ -62,19 +62,19 @@ class DemoInputTest {
 
     // What, where, what to do.
     @Test
-    void shouldRefuseInputThatCannotBeSent() throws IOException {
-        assertRefused(folder.resolve("none"), "cannot read the input: file=");
-        assertRefused(write(""), "the input has no lines: file=");
-        assertRefused(write("x".repeat(DemoOptions.RECORD_SIZE_MAX + 1)), "a line of the input is too long: file=");
+    void shouldRejectInputThatCannotBeSent() throws IOException {
+        assertRejected(directory.resolve("none"), "cannot read the input: file=");
+        assertRejected(write(""), "the input has no lines: file=");
+        assertRejected(write("x".repeat(DemoOptions.RECORD_SIZE_MAX + 1)), "a line of the input is too long: file=");
     }
 
-    private static void assertRefused(Path file, String prefix) {
+    private static void assertRejected(Path file, String prefix) {
         CommandFailure e = assertThrows(CommandFailure.class, () -> DemoInput.read("run1", file, 0));
         assertTrue(String.valueOf(e.getMessage()).startsWith(prefix), e.getMessage());
     }
 
     private Path write(String text) throws IOException {
-        return Files.writeString(folder.resolve("input.txt"), text);
+        return Files.writeString(directory.resolve("input.txt"), text);
     }
 
     private static String text(byte[] value) {

@@ -42,7 +42,7 @@ class DemoResultTest {
     }
 
     @Test
-    void shouldFailWhenTheFoldersAreNotWhatWasRead() {
+    void shouldFailWhenTheDirectoriesAreNotWhatWasRead() {
         assertProblem(
                 result(
                         KillMode.NONE,

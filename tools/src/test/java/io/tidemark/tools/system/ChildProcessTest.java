@@ -18,7 +18,7 @@ class ChildProcessTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     private final List<ChildProcess> started = new ArrayList<>();
 
@@ -98,7 +98,7 @@ class ChildProcessTest {
 
     private ChildProcess start(Class<?> mainClass, String argument) {
         ChildProcess child = ChildProcess.start(new ChildProcess.Command(
-                "child", mainClass, List.of("-Xmx32m"), List.of(argument), folder.resolve("child.log")));
+                "child", mainClass, List.of("-Xmx32m"), List.of(argument), directory.resolve("child.log")));
         started.add(child);
         return child;
     }

@@ -27,13 +27,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** The independent reader against files of Tidemark's builder, of Kafka's, and against damage. */
 class PartitionReaderTest {
     @TempDir
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     // What Tidemark's builder wrote is read back, field by field, over two segments.
     @Test
     void shouldReadWhatTheBuilderWrote() throws IOException {
-        TestSegment.at(0).batch(0, "a", "b").batch(1, "c").write(folder, 0);
-        TestSegment.at(3).batch(1, "d").nullRecord(2).write(folder, 3);
+        TestSegment.at(0).batch(0, "a", "b").batch(1, "c").write(directory, 0);
+        TestSegment.at(3).batch(1, "d").nullRecord(2).write(directory, 3);
 
         List<String> records = new ArrayList<>();
         try (PartitionReader reader = reader()) {
@@ -90,16 +90,16 @@ class PartitionReaderTest {
         }
 
         gzip[61] ^= 0x55;
-        LoggedBatch damaged = new LoggedBatch(folder, 0, gzip);
-        DamagedLogException e =
-                assertThrows(DamagedLogException.class, () -> damaged.records(PartitionReaderTest::open));
+        LoggedBatch damaged = new LoggedBatch(directory, 0, gzip);
+        InvalidLogException e =
+                assertThrows(InvalidLogException.class, () -> damaged.records(PartitionReaderTest::open));
         assertTrue(text(e).startsWith("the records cannot be opened: "), text(e));
     }
 
     // A crashed broker leaves the zeros of the preallocated file: no damage.
     @Test
     void shouldEndAtTheZerosOfAPreallocatedFile() throws IOException {
-        TestSegment.at(0).batch(0, "a").zeros(700_000).write(folder, 0);
+        TestSegment.at(0).batch(0, "a").zeros(700_000).write(directory, 0);
 
         try (PartitionReader reader = reader()) {
             assertNotNull(reader.next());
@@ -111,8 +111,8 @@ class PartitionReaderTest {
     // A truncation starts a new file; what the old file holds from there on is dead.
     @Test
     void shouldNotReturnWhatLiesBehindTheNextSegment() throws IOException {
-        TestSegment.at(0).batch(0, "a", "b").batch(0, "dead").write(folder, 0);
-        TestSegment.at(2).batch(1, "alive").write(folder, 2);
+        TestSegment.at(0).batch(0, "a", "b").batch(0, "dead").write(directory, 0);
+        TestSegment.at(2).batch(1, "alive").write(directory, 2);
 
         List<String> records = new ArrayList<>();
         try (PartitionReader reader = reader()) {
@@ -134,7 +134,7 @@ class PartitionReaderTest {
                 bad[index] ^= (byte) (1 << bit);
                 write(0, bad);
                 try (PartitionReader reader = reader()) {
-                    DamagedLogException e = assertThrows(DamagedLogException.class, reader::next);
+                    InvalidLogException e = assertThrows(InvalidLogException.class, reader::next);
                     assertTrue(text(e).contains("position=0"), text(e));
                 }
             }
@@ -151,7 +151,7 @@ class PartitionReaderTest {
 
         try (PartitionReader reader = reader()) {
             assertNotNull(reader.next());
-            DamagedLogException e = assertThrows(DamagedLogException.class, reader::next);
+            InvalidLogException e = assertThrows(InvalidLogException.class, reader::next);
             assertTrue(
                     text(e).matches("batch checksum mismatch: baseOffset=1, expected=0x[0-9a-f]{8}, "
                             + "actual=0x[0-9a-f]{8}: file=.*, position=" + first.length),
@@ -162,41 +162,41 @@ class PartitionReaderTest {
 
     // Each way of a batch not fitting into its file has its text.
     @Test
-    void shouldRefuseBatchesThatDoNotFit() throws IOException {
+    void shouldRejectBatchesThatDoNotFit() throws IOException {
         byte[] good = TestSegment.at(0).batch(0, "value").toBytes();
-        assertDamage(java.util.Arrays.copyOf(good, 30), "the file ends inside a batch header: left=30");
-        assertDamage(
+        assertCorruption(java.util.Arrays.copyOf(good, 30), "the file ends inside a batch header: left=30");
+        assertCorruption(
                 java.util.Arrays.copyOf(good, good.length - 1), "a batch does not fit into its file: baseOffset=0");
-        assertDamage(withInt(good, 8, -5), "a batch does not fit into its file: baseOffset=0");
-        assertDamage(withInt(good, 8, Integer.MAX_VALUE), "a batch does not fit into its file: baseOffset=0");
-        assertDamage(withInt(good, 8, 0), "a batch has no length: baseOffset=0");
-        assertDamage(withInt(good, 8, 10), "a batch does not fit into its file: baseOffset=0, size=22");
+        assertCorruption(withInt(good, 8, -5), "a batch does not fit into its file: baseOffset=0");
+        assertCorruption(withInt(good, 8, Integer.MAX_VALUE), "a batch does not fit into its file: baseOffset=0");
+        assertCorruption(withInt(good, 8, 0), "a batch has no length: baseOffset=0");
+        assertCorruption(withInt(good, 8, 10), "a batch does not fit into its file: baseOffset=0, size=22");
     }
 
     // Offsets and epochs only grow, within a file and from file to file.
     @Test
-    void shouldRefuseOffsetsAndEpochsThatGoBack() throws IOException {
-        TestSegment.at(5).batch(1, "a").skipTo(5).batch(1, "b").write(folder, 0);
-        assertDamage("offsets go back: baseOffset=5, expected at least=6");
+    void shouldRejectOffsetsAndEpochsThatGoBack() throws IOException {
+        TestSegment.at(5).batch(1, "a").skipTo(5).batch(1, "b").write(directory, 0);
+        assertCorruption("offsets go back: baseOffset=5, expected at least=6");
 
-        TestSegment.at(0).batch(2, "a").batch(1, "b").write(folder, 0);
-        assertDamage("leader epochs go back: baseOffset=1, leaderEpoch=1, before=2");
+        TestSegment.at(0).batch(2, "a").batch(1, "b").write(directory, 0);
+        assertCorruption("leader epochs go back: baseOffset=1, leaderEpoch=1, before=2");
 
-        TestSegment.at(0).batch(1, "a").skipTo(9).batch(1, "gaps are allowed").write(folder, 0);
+        TestSegment.at(0).batch(1, "a").skipTo(9).batch(1, "gaps are allowed").write(directory, 0);
         try (PartitionReader reader = reader()) {
             next(reader);
             assertEquals(9, next(reader).baseOffset());
         }
     }
 
-    private void assertDamage(byte[] bytes, String text) throws IOException {
+    private void assertCorruption(byte[] bytes, String text) throws IOException {
         write(0, bytes);
-        assertDamage(text);
+        assertCorruption(text);
     }
 
-    private void assertDamage(String expected) throws IOException {
+    private void assertCorruption(String expected) throws IOException {
         try (PartitionReader reader = reader()) {
-            DamagedLogException e = assertThrows(DamagedLogException.class, () -> {
+            InvalidLogException e = assertThrows(InvalidLogException.class, () -> {
                 while (reader.next() != null) {
                     assertTrue(reader.endOffset() > 0);
                 }
@@ -216,7 +216,7 @@ class PartitionReaderTest {
     }
 
     private PartitionReader reader() throws IOException {
-        return new PartitionReader(PartitionReader.segmentsOf(folder));
+        return new PartitionReader(PartitionReader.segmentsOf(directory));
     }
 
     private static LoggedBatch next(PartitionReader reader) throws IOException {
@@ -226,7 +226,7 @@ class PartitionReaderTest {
     }
 
     private Path write(long baseOffset, byte[] bytes) throws IOException {
-        return Files.write(folder.resolve(String.format("%020d.log", baseOffset)), bytes);
+        return Files.write(directory.resolve(String.format("%020d.log", baseOffset)), bytes);
     }
 
     private static byte[] bytesOf(MemoryRecords records) {

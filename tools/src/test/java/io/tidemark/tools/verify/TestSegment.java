@@ -67,9 +67,9 @@ public final class TestSegment {
     }
 
     /** Writes the file. */
-    public Path write(Path folder, long baseOffset) throws IOException {
-        Files.createDirectories(folder);
-        return Files.write(folder.resolve(String.format("%020d.log", baseOffset)), toBytes());
+    public Path write(Path directory, long baseOffset) throws IOException {
+        Files.createDirectories(directory);
+        return Files.write(directory.resolve(String.format("%020d.log", baseOffset)), toBytes());
     }
 
     private static byte[] utf8(String text) {

@@ -1,0 +1,309 @@
+package io.tidemark.log.segment;
+
+import io.tidemark.log.StorageException;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The folder of one log and what its segments have in common. Immutable; any thread.
+ *
+ * @param fileSystem that holds the folder
+ * @param directory the folder
+ * @param cache that bounds the mappings
+ * @param indexBytesMax greatest size of an index file
+ * @param indexIntervalBytes bytes of batches between two entries of an index
+ */
+public record SegmentDirectory(
+        FileSystem fileSystem, Path directory, MappingCache cache, int indexBytesMax, int indexIntervalBytes) {
+    private static final int COPY_BYTES = 1 << 18;
+
+    /** The entries of an index as they stand in its file. */
+    @FunctionalInterface
+    private interface EntrySource {
+        /**
+         * Puts entries into a buffer.
+         *
+         * @param from number of the first one
+         * @param into takes as many as there is room for
+         * @return number of the entry after them
+         */
+        int encode(int from, ByteBuffer into);
+    }
+
+    /**
+     * An index for a new segment.
+     *
+     * @return an empty index
+     */
+    OffsetIndex newOffsetIndex() {
+        return new OffsetIndex(indexBytesMax, cache.memory());
+    }
+
+    /**
+     * A time index for a new segment.
+     *
+     * @return an empty index
+     */
+    TimeIndex newTimeIndex() {
+        return new TimeIndex(indexBytesMax, cache.memory());
+    }
+
+    /**
+     * The path of a file of a segment.
+     *
+     * @param baseOffset of the segment
+     * @param suffix of the file
+     * @return a path
+     */
+    public Path path(long baseOffset, String suffix) {
+        return directory.resolve(SegmentFileName.of(baseOffset, suffix));
+    }
+
+    /**
+     * Reads an offset index file.
+     *
+     * @param baseOffset of the segment
+     * @param sizeBytes of the segment
+     * @return the index; null when the file is missing, unreadable or impossible
+     */
+    @Nullable
+    OffsetIndex readIndex(long baseOffset, int sizeBytes) {
+        final ByteBuffer content = readDerived(baseOffset, SegmentFileName.INDEX, indexSizeMax(sizeBytes));
+        return content == null ? null : OffsetIndex.decode(content, sizeBytes, indexBytesMax, cache.memory());
+    }
+
+    /**
+     * Reads a time index file, if the summary of the segment proves it.
+     *
+     * @param segment to which it belongs
+     * @return the index; null when one of the files is missing, unreadable or not of this segment
+     */
+    @Nullable
+    TimeIndex readTimes(Segment segment) {
+        final SegmentSummary summary = readSummary(segment);
+        final ByteBuffer content = summary == null
+                ? null
+                : readDerived(segment.baseOffset(), SegmentFileName.TIME_INDEX, indexSizeMax(segment.size()));
+        return summary == null || content == null || SegmentSummary.crcOf(content) != summary.timeIndexCrc()
+                ? null
+                : TimeIndex.decode(content, summary.maxTimestamp(), indexBytesMax, cache.memory());
+    }
+
+    /**
+     * Reads the summary of a segment.
+     *
+     * @param segment to which it belongs
+     * @return the summary; null when it is missing, unreadable, damaged or not of this segment as it is now
+     */
+    @Nullable
+    SegmentSummary readSummary(Segment segment) {
+        final ByteBuffer content = readDerived(segment.baseOffset(), SegmentFileName.SUMMARY, SegmentSummary.BYTES);
+        final SegmentSummary summary = content == null ? null : SegmentSummary.decode(content);
+        if (summary == null) {
+            return null;
+        }
+        final UnsafeBuffer header = new UnsafeBuffer(new byte[BatchDescriptor.HEADER_LENGTH]);
+        try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
+            file.read(ByteBuffer.wrap(header.byteArray()), summary.lastPosition());
+        } catch (final IOException e) {
+            return null;
+        }
+        return summary.isOf(segment.size(), header, 0) ? summary : null;
+    }
+
+    /** No index has more entries than the segment has room for headers, so a huge file is not even read. */
+    private static int indexSizeMax(int sizeBytes) {
+        return Math.max(TimeIndex.ENTRY_BYTES, sizeBytes / 4);
+    }
+
+    /**
+     * The content of a derived file: whatever is wrong with it costs a scan and nothing else.
+     *
+     * @param baseOffset in its name
+     * @param suffix of its name
+     * @param bytesMax greatest size that is read
+     * @return null when it is missing, unreadable or larger
+     */
+    public @Nullable ByteBuffer readDerived(long baseOffset, String suffix, int bytesMax) {
+        final Path path = path(baseOffset, suffix);
+        if (!fileSystem.exists(path)) {
+            return null;
+        }
+        try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
+            final long bytes = file.size();
+            if (bytes > bytesMax) {
+                return null;
+            }
+            final ByteBuffer content = ByteBuffer.allocate((int) bytes);
+            file.read(content, 0);
+            return content.flip();
+        } catch (final IOException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Writes the indexes of a segment and the summary that proves the time index.
+     *
+     * @param segment that is not appended to any more
+     * @param index its offset index
+     * @param times its time index
+     * @throws IOException when they cannot be written
+     */
+    void writeIndexes(Segment segment, OffsetIndex index, TimeIndex times) throws IOException {
+        final byte[] chunk = cache.memory().takeChunk();
+        try {
+            writeIndexes(segment, index, times, chunk);
+        } finally {
+            cache.memory().giveBack(chunk);
+        }
+    }
+
+    private void writeIndexes(Segment segment, OffsetIndex index, TimeIndex times, byte[] chunk) throws IOException {
+        final int size = segment.size();
+        final long baseOffset = segment.baseOffset();
+        writeEntries(baseOffset, SegmentFileName.INDEX, (from, into) -> index.encode(from, size, into), chunk);
+        final int crc = writeEntries(baseOffset, SegmentFileName.TIME_INDEX, times::encode, chunk);
+        final SegmentSummary summary = size == 0
+                ? new SegmentSummary(0, 0, 0, -1, times.maxTimestamp(), crc)
+                : summaryOf(segment, index, times.maxTimestamp(), crc, chunk);
+        if (summary != null) {
+            writeDerived(baseOffset, SegmentFileName.SUMMARY, summary.encode());
+        }
+    }
+
+    /** Writes the file of an index piece by piece, because a whole one takes megabytes; returns its checksum. */
+    private int writeEntries(long baseOffset, String suffix, EntrySource source, byte[] chunk) throws IOException {
+        final CRC32C crc = new CRC32C();
+        final ByteBuffer entries = ByteBuffer.wrap(chunk);
+        try (FileHandle file = fileSystem.open(path(baseOffset, suffix), OpenMode.CREATE)) {
+            file.truncate(0);
+            long at = 0;
+            int next = source.encode(0, entries);
+            while (entries.flip().hasRemaining()) {
+                final int bytes = entries.remaining();
+                crc.update(chunk, 0, bytes);
+                file.write(entries, at);
+                at += bytes;
+                next = source.encode(next, entries.clear());
+            }
+        }
+        return (int) crc.getValue();
+    }
+
+    /** Sums a segment up; the scan begins at the last batch that the index knows. */
+    private @Nullable SegmentSummary summaryOf(
+            Segment segment, OffsetIndex index, long maxTimestamp, int crc, byte[] chunk) throws IOException {
+        final int size = segment.size();
+        final long last = index.floorByPosition(size - 1L);
+        final int from = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
+        try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
+            final BatchScanner scanner = new BatchScanner(file, from, size, false, chunk);
+            while (scanner.next()) {
+                if (scanner.position() + scanner.sizeInBytes() == size) {
+                    return new SegmentSummary(
+                            size,
+                            (int) scanner.position(),
+                            scanner.storedChecksum(),
+                            scanner.lastOffset(),
+                            maxTimestamp,
+                            crc);
+                }
+            }
+            return null;
+        }
+    }
+
+    /**
+     * Writes a derived file, and does not force it.
+     *
+     * @param baseOffset in its name
+     * @param suffix of its name
+     * @param content the whole of it
+     * @throws IOException when it cannot be written
+     */
+    public void writeDerived(long baseOffset, String suffix, ByteBuffer content) throws IOException {
+        try (FileHandle file = fileSystem.open(path(baseOffset, suffix), OpenMode.CREATE)) {
+            file.truncate(0);
+            file.write(content, 0);
+        }
+    }
+
+    /**
+     * Makes a segment's file end durably where its live batches end, and removes the mark that said so.
+     *
+     * @param baseOffset of the segment
+     * @param sizeBytes where it shall end
+     * @param isLeased whether the dead tail may be looked at: then a copy of the live part takes the file's place, and
+     *     the old file lives on without a name until the last lease is given back
+     * @throws IOException when it may not be durable
+     */
+    public void cutTail(long baseOffset, int sizeBytes, boolean isLeased) throws IOException {
+        final Path path = path(baseOffset, SegmentFileName.LOG);
+        if (isLeased) {
+            final Path copy = path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
+            copy(path, copy, sizeBytes);
+            fileSystem.rename(copy, path);
+            fileSystem.syncDirectory(directory);
+        } else {
+            try (FileHandle file = fileSystem.open(path, OpenMode.WRITE)) {
+                file.truncate(sizeBytes);
+                file.force();
+            }
+        }
+        if (fileSystem.delete(path(baseOffset, SegmentFileName.TRUNCATED))) {
+            fileSystem.syncDirectory(directory);
+        }
+    }
+
+    private void copy(Path from, Path to, int sizeBytes) throws IOException {
+        final ByteBuffer chunk = ByteBuffer.allocate(COPY_BYTES);
+        try (FileHandle source = fileSystem.open(from, OpenMode.READ);
+                FileHandle target = fileSystem.open(to, OpenMode.CREATE)) {
+            target.truncate(0);
+            int at = 0;
+            while (at < sizeBytes) {
+                chunk.clear().limit(Math.min(COPY_BYTES, sizeBytes - at));
+                final int n = source.read(chunk, at);
+                if (n == 0) {
+                    throw new IOException("segment file is shorter than its live part: file=" + from + ", position="
+                            + at + ", expectedBytes=" + sizeBytes);
+                }
+                target.write(chunk.flip(), at);
+                at += n;
+            }
+            target.force();
+        }
+    }
+
+    /**
+     * Builds the indexes of a segment from its batches, read through the channel.
+     *
+     * @param segment to look through
+     * @return the builder, which is finished
+     * @throws StorageException when the file cannot be read
+     */
+    public IndexBuilder buildIndexes(Segment segment) {
+        final IndexBuilder builder = new IndexBuilder(this, segment.baseOffset());
+        try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
+            final BatchScanner scanner = new BatchScanner(file, 0, segment.size(), false);
+            while (scanner.next()) {
+                builder.add(
+                        scanner.lastOffset(), (int) scanner.position(), scanner.sizeInBytes(), scanner.maxTimestamp());
+            }
+        } catch (final IOException e) {
+            throw new StorageException(
+                    "segment cannot be read to rebuild its indexes: file=" + segment.path() + "; check the disk", e);
+        }
+        builder.finish();
+        return builder;
+    }
+}

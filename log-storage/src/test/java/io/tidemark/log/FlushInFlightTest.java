@@ -1,0 +1,212 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A force is under way on one thread, as a broker's sync agent makes it, and another thread does something else. */
+class FlushInFlightTest {
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final TopicPartition USERS = new TopicPartition("users", 0);
+    private static final UUID TOPIC = new UUID(5, 5);
+    private static final LogConfig SMALL = LogConfig.builder()
+            .segmentBytes(1024)
+            .batchBytesMax(1024)
+            .indexIntervalBytes(200)
+            .build();
+    private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final int RECORDS = 5;
+
+    @TempDir
+    Path folder;
+
+    private final TestTime time = new TestTime();
+    /** Runs when as many calls of the flushing thread were made; -1 for never. */
+    private int callsLeft = -1;
+
+    private Runnable meanwhile = () -> {};
+
+    /** What the other thread does. */
+    private enum Other {
+        ROLL,
+        TRUNCATE,
+        CLOSE,
+        DELETE
+    }
+
+    /** Passes calls on, and does something in front of one of those that this thread makes. */
+    private <T> T hooked(Class<T> type, T target) {
+        final Thread flushing = Thread.currentThread();
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (Thread.currentThread() == flushing && callsLeft >= 0 && callsLeft-- == 0) {
+                        meanwhile.run();
+                    }
+                    try {
+                        final Object result = method.invoke(target, arguments);
+                        return result instanceof FileHandle file ? hooked(FileHandle.class, file) : result;
+                    } catch (final InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
+    }
+
+    private LogStore open(Path directory, FileSystem fileSystem) {
+        return LogStore.open(directory, LogStoreConfig.defaults(), fileSystem, time.epochClock(), time.nanoClock());
+    }
+
+    private static void run(Other other, LogStore store, Log log) {
+        switch (other) {
+            case ROLL -> {
+                for (int i = 0; i < 5; i++) {
+                    TestBatches.append(log, 1, "r".repeat(400));
+                }
+            }
+            case TRUNCATE -> log.truncateTo(RECORDS - 2);
+            case CLOSE -> log.close();
+            case DELETE -> store.delete(ORDERS, TOPIC);
+        }
+    }
+
+    /** Starts it, and goes on when it has ended or waits for the force. */
+    private static Thread start(Runnable action) {
+        final Thread thread = new Thread(action, "meanwhile");
+        thread.start();
+        final long beganNs = System.nanoTime();
+        while (thread.getState() == Thread.State.RUNNABLE || thread.getState() == Thread.State.NEW) {
+            assertTrue(System.nanoTime() - beganNs < DEADLINE_NS, "the other thread neither ends nor waits");
+            LockSupport.parkNanos(20_000);
+        }
+        return thread;
+    }
+
+    // PL-05, RATIS-1708, KAFKA-15391: at each call that a force makes to the disk. It succeeds, and then everything is
+    // on the disk that was in the log and still is; or it says that the log was closed. The disk is never blamed.
+    @ParameterizedTest
+    @EnumSource(Other.class)
+    void shouldForceEverythingOrSayThatTheLogIsClosed(Other other) throws Exception {
+        int point = 0;
+        while (isReached(other, point)) {
+            point++;
+        }
+        System.out.println("FlushInFlightTest: " + other + " at each of " + point + " calls");
+        assertTrue(point >= 2);
+    }
+
+    private boolean isReached(Other other, int point) throws Exception {
+        final Path directory = folder.resolve(other + "-" + point);
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        final LogStore store = open(directory, hooked(FileSystem.class, disk));
+        final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+        final Log users = store.openLog(USERS, TOPIC, SMALL);
+        for (int i = 0; i < RECORDS; i++) {
+            TestBatches.append(log, 1, "v" + i + "x".repeat(200));
+        }
+        final List<String> lines = TestBatches.records(log, 0);
+        log.giveUp();
+        final Thread[] thread = new Thread[1];
+        final Throwable[] failure = new Throwable[1];
+        meanwhile = () -> thread[0] = start(() -> {
+            try {
+                run(other, store, log);
+            } catch (final RuntimeException | Error e) {
+                failure[0] = e;
+            }
+        });
+        callsLeft = point;
+        final String rejection = flush(log);
+        final boolean isReached = callsLeft < 0;
+        callsLeft = -1;
+        final Path image = folder.resolve(other + "-" + point + "-image");
+        disk.writeDurableImage(directory, image);
+        if (isReached) {
+            thread[0].join();
+        }
+        final String what = other + " at call " + point;
+        if (failure[0] != null) {
+            throw new AssertionError(what, failure[0]);
+        }
+        if (rejection == null && other != Other.DELETE) {
+            assertDurable(image, lines.subList(0, other == Other.TRUNCATE ? RECORDS - 2 : RECORDS), what);
+        } else {
+            assertTrue(other == Other.DELETE || other == Other.CLOSE, () -> what + ": " + rejection);
+        }
+        TestBatches.append(users, 1, "goes on");
+        users.flush();
+        store.close();
+        assertTrue(Files.exists(directory.resolve("tidemark.clean-stop")), what);
+        return isReached;
+    }
+
+    // D-07: what the owner rolls while maintenance forces older segments was not forced with them.
+    @Test
+    void shouldForceWhatWasRolledDuringMaintenance() throws Exception {
+        int point = 0;
+        while (isReachedByMaintenance(point)) {
+            point++;
+        }
+        assertTrue(point >= 2, "points=" + point);
+    }
+
+    private boolean isReachedByMaintenance(int point) throws Exception {
+        final Path directory = folder.resolve("maintenance-" + point);
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        try (LogStore store = open(directory, hooked(FileSystem.class, disk))) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            for (int i = 0; i < RECORDS; i++) {
+                TestBatches.append(log, 1, "v" + i + "x".repeat(200));
+            }
+            log.giveUp();
+            final Thread[] thread = new Thread[1];
+            meanwhile = () -> thread[0] = start(() -> run(Other.ROLL, store, log));
+            callsLeft = point;
+            store.maintain();
+            final boolean isReached = callsLeft < 0;
+            callsLeft = -1;
+            if (isReached) {
+                thread[0].join();
+            }
+            log.flush();
+            final Path image = folder.resolve("maintenance-" + point + "-image");
+            disk.writeDurableImage(directory, image);
+            assertDurable(image, TestBatches.records(log, 0), "rolled at call " + point + " of maintenance");
+            return isReached;
+        }
+    }
+
+    /** Says why it was refused; null when it was not. */
+    private static @Nullable String flush(Log log) {
+        try {
+            log.flush();
+            return null;
+        } catch (final IllegalStateException closed) {
+            return closed.getMessage();
+        }
+    }
+
+    private void assertDurable(Path image, List<String> lines, String what) throws IOException {
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        disk.reboot("after");
+        try (LogStore store = open(image, disk)) {
+            final List<String> found = TestBatches.records(store.openLog(ORDERS, TOPIC, SMALL), 0);
+            assertEquals(lines, found.subList(0, Math.min(lines.size(), found.size())), what);
+        }
+    }
+}

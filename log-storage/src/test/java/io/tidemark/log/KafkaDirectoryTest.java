@@ -1,0 +1,297 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
+import org.apache.kafka.storage.internals.log.OffsetIndex;
+import org.apache.kafka.storage.internals.log.TimeIndex;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Folders with all kinds of batches go from us to Kafka's log and back, with both indexes and epochs. */
+class KafkaDirectoryTest {
+    private static final LogConfig CONFIG = LogConfig.builder()
+            .segmentBytes(150_000)
+            .batchBytesMax(100_000)
+            .indexIntervalBytes(4096)
+            .build();
+    private static final LogConfig SMALL = LogConfig.builder()
+            .segmentBytes(50_000)
+            .batchBytesMax(40_000)
+            .indexIntervalBytes(512)
+            .build();
+    private static final int ROUNDS = 60;
+    private static final int TURNS = 24;
+
+    @TempDir
+    Path directory;
+
+    private final KafkaLogs kafka = new KafkaLogs();
+
+    @AfterEach
+    void stopKafka() {
+        kafka.close();
+    }
+
+    private static void appendAll(Log log, int epoch) {
+        for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS)) {
+            log.append(batch, 0, batch.capacity(), epoch);
+        }
+    }
+
+    private static List<String> described(Log log, long... times) {
+        final List<String> lines = KafkaLogs.lines(log);
+        lines.add(0, "from " + log.logStartOffset() + " to " + log.logEndOffset());
+        if (lines.size() > 1) {
+            lines.addAll(KafkaLogs.epochEnds(log, epochOf(lines.get(1)), log.latestEpoch()));
+        }
+        lines.addAll(KafkaLogs.foundByTime(log, times));
+        return lines;
+    }
+
+    private static List<String> described(UnifiedLog log, long... times) throws IOException {
+        final List<String> lines = KafkaLogs.lines(log);
+        lines.add(0, "from " + log.logStartOffset() + " to " + log.logEndOffset());
+        if (lines.size() > 1) {
+            lines.addAll(KafkaLogs.epochEnds(
+                    log, epochOf(lines.get(1)), log.latestEpoch().orElseThrow()));
+        }
+        lines.addAll(KafkaLogs.foundByTime(log, times));
+        return lines;
+    }
+
+    private static int epochOf(String line) {
+        return Integer.parseInt(line.replaceAll(".* epoch=(\\d+) .*", "$1"));
+    }
+
+    private static long timeOf(String line) {
+        return Long.parseLong(line.replaceAll(".* time=(\\d+).*", "$1"));
+    }
+
+    /** A new data folder with what Kafka knows of an old one: the log, and where it begins. */
+    private static Path moved(Path data, Path to) throws IOException {
+        KafkaLogs.copyFiles(data.resolve("log-0"), to.resolve("log-0"));
+        if (Files.exists(data.resolve(KafkaLogs.LOG_STARTS))) {
+            Files.copy(data.resolve(KafkaLogs.LOG_STARTS), to.resolve(KafkaLogs.LOG_STARTS));
+        }
+        return to;
+    }
+
+    private static List<Path> files(Path partition, String suffix) throws IOException {
+        try (Stream<Path> files = Files.list(partition)) {
+            return files.filter(f -> f.toString().endsWith(suffix)).sorted().toList();
+        }
+    }
+
+    // All codecs, headers, transactions, three epochs, after truncations into the middle of segments, and after records
+    // were deleted up to the middle of a batch: Kafka opens the closed folder as clean, and finds the same records, the
+    // same ends of epochs and the same offsets by time.
+    @ParameterizedTest
+    @ValueSource(longs = {0, 411, 1234})
+    void shouldLetKafkaReadEveryKindOfBatch(long logStart) throws Exception {
+        final long[] times = LongStream.range(0, 300)
+                .map(i -> 1_700_000_000_000L + i * 9_000L)
+                .toArray();
+        final List<String> expected;
+        try (Log log = Log.open(directory, SMALL)) {
+            appendAll(log, 0);
+            log.truncateTo(600);
+            appendAll(log, 1);
+            log.truncateTo(1300);
+            log.maintain();
+            log.deleteRecordsBefore(logStart);
+            appendAll(log, 4);
+            expected = described(log, times);
+        }
+        final Path ours = directory.resolve("log-0");
+        assertTrue(files(ours, ".log").size() > 2);
+        assertEquals(logStart < 600, Files.exists(ours.resolve("00000000000000000000.log")));
+        final UnifiedLog log = kafka.openNoted(moved(directory, directory.resolve("copy")));
+        try {
+            assertEquals(expected, described(log, times));
+        } finally {
+            log.close();
+        }
+    }
+
+    // Kafka's indexes over our batches are ours, byte for byte: it builds them anew when they are missing.
+    @Test
+    void shouldWriteTheIndexesThatKafkaBuilds() throws Exception {
+        try (Log log = Log.open(directory, CONFIG)) {
+            for (int i = 0; i < 6; i++) {
+                appendAll(log, i);
+            }
+        }
+        final Path ours = directory.resolve("log-0");
+        final Path copy = directory.resolve("copy").resolve("log-0");
+        KafkaLogs.copyFiles(ours, copy);
+        for (final String suffix : List.of(".index", ".timeindex")) {
+            for (final Path file : files(copy, suffix)) {
+                Files.delete(file);
+            }
+        }
+        kafka.open(copy, false).close();
+        assertTrue(files(ours, ".log").size() > 1);
+        for (final String suffix : List.of(".index", ".timeindex")) {
+            final List<Path> expected = files(copy, suffix);
+            final List<Path> actual = files(ours, suffix);
+            assertEquals(expected.size(), actual.size());
+            for (int i = 0; i < actual.size(); i++) {
+                final byte[] bytes = Files.readAllBytes(actual.get(i));
+                final byte[] theirs = Files.readAllBytes(expected.get(i));
+                // The index of a segment that Kafka goes on with is preallocated.
+                final int length = i == actual.size() - 1 ? bytes.length : theirs.length;
+                assertArrayEquals(
+                        Arrays.copyOf(theirs, length), bytes, actual.get(i).toString());
+            }
+        }
+        for (final Path file : files(ours, ".timeindex")) {
+            final long base = Long.parseLong(file.getFileName().toString().substring(0, 20));
+            try (TimeIndex times = new TimeIndex(file.toFile(), base, 1 << 20, false);
+                    OffsetIndex offsets = new OffsetIndex(
+                            Path.of(file.toString().replace(".timeindex", ".index"))
+                                    .toFile(),
+                            base,
+                            1 << 20,
+                            false)) {
+                times.sanityCheck();
+                offsets.sanityCheck();
+            }
+        }
+    }
+
+    // What Kafka wrote, with the time of the producer and of the append: records, offsets by time, and appending to it.
+    @Test
+    void shouldReadEveryKindOfBatchThatKafkaWrote() throws Exception {
+        for (final String type : List.of("CreateTime", "LogAppendTime")) {
+            final Path store = directory.resolve(type);
+            final Path partition = store.resolve("log-0");
+            Files.createDirectories(partition);
+            final UnifiedLog theirs = kafka.open(partition, true, "message.timestamp.type", type);
+            final List<String> expected;
+            final long[] times;
+            final List<String> byTime;
+            try {
+                for (int epoch = 0; epoch < 3; epoch++) {
+                    for (final MemoryRecords batch : AllKinds.kafkas(ROUNDS, epoch * ROUNDS)) {
+                        KafkaLogs.append(theirs, batch, epoch);
+                    }
+                }
+                expected = KafkaLogs.lines(theirs);
+                times = IntStream.iterate(0, i -> i < expected.size(), i -> i + 41)
+                        .mapToLong(i -> timeOf(expected.get(i)) + i % 3 - 1)
+                        .toArray();
+                byTime = KafkaLogs.foundByTime(theirs, times);
+            } finally {
+                kafka.close(theirs);
+            }
+            Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
+            try (Log log = Log.open(store, CONFIG)) {
+                assertEquals(expected, KafkaLogs.lines(log));
+                assertEquals(2, log.latestEpoch());
+                assertEquals(byTime, KafkaLogs.foundByTime(log, times), type);
+                appendAll(log, 3);
+            }
+            try (Log log = Log.open(store, CONFIG)) {
+                assertFalse(log.recoveryReport().scanned());
+                assertEquals(expected.size() + 17L * ROUNDS, log.logEndOffset());
+            }
+            final UnifiedLog again = kafka.open(partition, true, "message.timestamp.type", type);
+            try {
+                assertEquals(expected, KafkaLogs.lines(again).subList(0, expected.size()));
+                assertEquals(expected.size() + 17L * ROUNDS, again.logEndOffset());
+            } finally {
+                again.close();
+            }
+        }
+    }
+
+    // One log goes to and fro between us and Kafka. Whoever has it truncates, appends and deletes at any offset, also
+    // within batches; whole segments go on the way. The other one finds what was left.
+    @Test
+    void shouldHandATruncatedAndRetainedLogToKafkaAndBack() throws Exception {
+        final long seed = Long.getLong("tidemark.seed", 17);
+        System.err.println("seed=" + seed + "; replay: -Dtest=KafkaDirectoryTest -Dtidemark.seed=" + seed);
+        final Random random = new Random(seed);
+        Path data = directory.resolve("turn-0");
+        List<String> left = List.of("from 0 to 0");
+        int deleted = 0;
+        for (int turn = 0; turn < TURNS; turn++) {
+            final String what = "seed=" + seed + ", turn=" + turn;
+            if (turn % 2 == 0) {
+                try (Log log = Log.open(data, SMALL)) {
+                    assertEquals(left, described(log), what);
+                    change(log, turn, random);
+                    left = described(log);
+                }
+            } else {
+                final UnifiedLog log = kafka.openNoted(data, "retention.ms", "-1");
+                try {
+                    assertEquals(left, described(log), what);
+                    change(log, turn, random);
+                    left = described(log);
+                    KafkaLogs.noteLogStart(data, log.logStartOffset());
+                } finally {
+                    kafka.close(log);
+                }
+            }
+            deleted += files(data.resolve("log-0"), ".log").get(0).endsWith("00000000000000000000.log") ? 0 : 1;
+            data = moved(data, directory.resolve("turn-" + (turn + 1)));
+        }
+        assertTrue(deleted > TURNS / 2, "turns without the first segment: " + deleted);
+    }
+
+    private static long between(long from, long to, Random random) {
+        // The ends are what goes wrong first.
+        return switch (random.nextInt(8)) {
+            case 0 -> from;
+            case 1 -> to;
+            default -> from + random.nextLong(to - from + 1);
+        };
+    }
+
+    private static void change(Log log, int epoch, Random random) {
+        log.truncateTo(between(log.logStartOffset(), log.logEndOffset(), random));
+        for (final UnsafeBuffer batch : AllKinds.ours(1 + random.nextInt(ROUNDS))) {
+            log.append(batch, 0, batch.capacity(), epoch);
+        }
+        log.maintain();
+        log.deleteRecordsBefore(between(log.logStartOffset(), log.logEndOffset(), random));
+    }
+
+    private static void change(UnifiedLog log, int epoch, Random random) throws IOException {
+        log.truncateTo(between(log.logStartOffset(), log.logEndOffset(), random));
+        for (final MemoryRecords batch : AllKinds.kafkas(1 + random.nextInt(ROUNDS), 0)) {
+            // Of the producer's batches Kafka wants to have seen the ones before.
+            if (!batch.batchIterator().next().hasProducerId()) {
+                log.appendAsLeader(batch, epoch);
+            }
+            if (random.nextInt(60) == 0) {
+                log.roll();
+            }
+        }
+        log.updateHighWatermark(log.logEndOffset());
+        log.maybeIncrementLogStartOffset(
+                between(log.logStartOffset(), log.logEndOffset(), random),
+                LogStartOffsetIncrementReason.ClientRecordDeletion);
+        log.deleteOldSegments();
+    }
+}

@@ -1,0 +1,78 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.FaultyFileSystem.Call;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** the maintenance of a log that is used alone does not end without a word. */
+@Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class StandaloneLogRunnerTest {
+    @TempDir
+    Path directory;
+
+    private static List<Thread> threads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("tidemark-log-maintenance"))
+                .toList();
+    }
+
+    // A host interrupts all threads it finds. The one of the log sleeps again, which it cannot while interrupted.
+    @Test
+    void shouldGoOnAfterAnInterrupt() {
+        final Set<Thread> others = Set.copyOf(threads());
+        try (Log log = Log.open(directory)) {
+            final Thread own = threads().stream()
+                    .filter(thread -> !others.contains(thread))
+                    .findAny()
+                    .orElseThrow();
+            own.interrupt();
+            while (own.isInterrupted() || own.getState() != Thread.State.TIMED_WAITING) {
+                Thread.onSpinWait();
+            }
+            log.append(new byte[10]);
+            assertFalse(log.isFailed());
+        }
+        assertEquals(
+                List.of(),
+                threads().stream().filter(each -> !others.contains(each)).toList());
+    }
+
+    // After an Error nobody knows what was left undone: the log says so, to everybody who appends.
+    @Test
+    void shouldFailTheLogAfterAnError() {
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        final LogStore store = LogStore.open(
+                directory,
+                LogStoreConfig.builder().checkpointInterval(Duration.ZERO).build(),
+                disk,
+                SystemEpochClock.INSTANCE,
+                SystemNanoClock.INSTANCE);
+        final Log log = StandaloneLogRunner.openAlone(
+                store, LogConfig.builder().segmentBytes(1 << 20).build(), true);
+        log.append(new byte[10]);
+        disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new OutOfMemoryError("injected"));
+        log.flush();
+        while (!log.isFailed()) {
+            Thread.onSpinWait();
+        }
+        assertThrows(StorageException.class, () -> log.append(new byte[10]));
+        disk.heal();
+        log.close();
+        try (Log again = Log.open(directory)) {
+            assertEquals(1, again.logEndOffset());
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Tests of the controller's office, on the in-memory coordination service and a virtual clock. */
+@NullMarked
+package io.tidemark.conductor.controller;
+
+import org.jspecify.annotations.NullMarked;

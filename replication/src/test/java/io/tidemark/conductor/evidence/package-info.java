@@ -1,5 +1,0 @@
-/** Tests of the evidence that a process has died. */
-@NullMarked
-package io.tidemark.conductor.evidence;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Tests of the controller's office, on the in-memory coordination service and a virtual clock. */
-@NullMarked
-package io.tidemark.conductor.office;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,333 @@
+package io.tidemark.sim;
+
+import io.tidemark.client.SteppedClient;
+import io.tidemark.pipeline.LaneView.ReplicaView;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is true of the topics as such, while administration at random creates, changes, moves and deletes them: by the
+ * store alone (C-03, C-04), and at rest also by what the brokers hold (L-07, L-08, L-09, L-10).
+ */
+final class AdminModel {
+    private static final String TOPICS = "/brokers/topics/";
+    private static final String TOPIC = "/topic";
+    private static final String TOMBSTONES = "/brokers/tombstones/";
+
+    private final Sometimes sometimes;
+    /** Topics that live, by name. */
+    private final Map<String, SeenTopic> topics = new TreeMap<>();
+    /** Names that were used, with the id of their last topic. */
+    private final Map<String, String> lastIds = new TreeMap<>();
+    /** Records of partitions by topic id and number. */
+    private final Map<String, Map<Integer, SeenRecord>> records = new TreeMap<>();
+
+    private @Nullable UUID loadedId;
+    private final Set<String> deleted = new HashSet<>();
+    private final Set<String> touched = new HashSet<>();
+
+    private final List<Wish> wishes = new ArrayList<>();
+
+    /** A change that a client asked for. */
+    private record Wish(SteppedClient client, CompletableFuture<?> answer) {}
+
+    AdminModel(Sometimes sometimes) {
+        this.sometimes = sometimes;
+    }
+
+    /** A topic as the store has it. */
+    private record SeenTopic(String id, int partitions, int minIsr) {}
+
+    /** Whether somebody made a topic of this name that lives. */
+    boolean lives(String name) {
+        return topics.containsKey(name);
+    }
+
+    /** The id of a topic that lives. */
+    UUID idOf(String name) {
+        SeenTopic topic = topics.get(name);
+        if (topic == null) {
+            throw new IllegalStateException("the topic does not live: topic=" + name);
+        }
+        return UUID.fromString(topic.id);
+    }
+
+    /** The id of the topic that is loaded, null if it does not live. Asked for at every step. */
+    @Nullable
+    UUID loadedId() {
+        return loadedId;
+    }
+
+    private void noteLoaded() {
+        SeenTopic topic = topics.get(SimClient.TOPIC);
+        loadedId = topic == null ? null : UUID.fromString(topic.id);
+    }
+
+    int partitions(String name) {
+        SeenTopic topic = topics.get(name);
+        return topic == null ? 0 : topic.partitions;
+    }
+
+    /**
+     * Notes a value.
+     *
+     * @param rules whether the record of a partition is judged here, since nobody else does
+     */
+    void put(String path, String text, Map<Integer, SeenBroker> registered, boolean rules) {
+        if (path.startsWith(TOMBSTONES)) {
+            if (deleted.add(path.substring(TOMBSTONES.length()))) {
+                sometimes.reached("topic deleted");
+            }
+        } else if (path.endsWith("/state")) {
+            String[] parts = path.substring(TOPICS.length()).split("/", -1);
+            onRecord(parts[1], Integer.parseInt(parts[3]), SeenRecord.parse(text), registered, rules);
+        } else if (path.startsWith(TOPICS) && path.endsWith(TOPIC)) {
+            onTopic(nameOfKey(path), Json.object(text));
+        }
+    }
+
+    void gone(String path) {
+        if (path.endsWith("/state")) {
+            String[] parts = path.substring(TOPICS.length()).split("/", -1);
+            Map<Integer, SeenRecord> left = records.get(parts[1]);
+            if (left != null) {
+                left.remove(Integer.parseInt(parts[3]));
+            }
+        } else if (path.startsWith(TOPICS) && path.endsWith(TOPIC)) {
+            topics.remove(nameOfKey(path));
+            noteLoaded();
+        }
+    }
+
+    private static String nameOfKey(String path) {
+        return path.substring(TOPICS.length(), path.length() - TOPIC.length());
+    }
+
+    private void onTopic(String name, Map<String, Object> object) {
+        SeenTopic before = topics.get(name);
+        if (object.get("deletedTopicId") instanceof String id) {
+            if (before != null && !before.id.equals(id)) {
+                throw new SimViolation("C-03", "another topic was deleted: name=" + name + ", lived=" + before.id);
+            }
+            topics.remove(name);
+        } else {
+            SeenTopic next = new SeenTopic(Json.text(object, "topicId"), (int) Json.number(object, "partitions"), (int)
+                    Json.number(object, "minIsr"));
+            if (before != null && (!before.id.equals(next.id) || next.partitions < before.partitions)) {
+                throw new SimViolation(
+                        "C-03", "a topic took another's place: name=" + name + ", before=" + before + ", now=" + next);
+            }
+            if (before == null && lastIds.containsKey(name)) {
+                sometimes.reached("topic created again");
+            } else if (before != null && next.partitions > before.partitions) {
+                sometimes.reached("partitions added");
+            } else if (before != null && next.minIsr != before.minIsr) {
+                sometimes.reached("minimum of the ISR changed");
+            }
+            lastIds.put(name, next.id);
+            topics.put(name, next);
+        }
+        touched.add(name);
+        noteLoaded();
+    }
+
+    private void onRecord(
+            String id, int partition, SeenRecord next, Map<Integer, SeenBroker> registered, boolean rules) {
+        SeenRecord before = records.computeIfAbsent(id, key -> new TreeMap<>()).put(partition, next);
+        if (rules) {
+            RecordRules.checkShape(partition, next);
+        }
+        if (rules && before != null) {
+            RecordRules.checkStep(partition, before, next, registered, sometimes);
+        }
+        if (before != null && !before.assignment().equals(next.assignment())) {
+            sometimes.reached("replicas moved");
+        } else if (before != null && !before.target().isEmpty() && next.target().isEmpty()) {
+            sometimes.reached("move cancelled");
+        }
+    }
+
+    /** Judges what several values say together: to be called when all of one transaction are noted. */
+    void settle() {
+        for (String name : touched) {
+            SeenTopic topic = topics.get(name);
+            if (topic == null) {
+                continue;
+            }
+            if (deleted.contains(topic.id)) {
+                throw new SimViolation("C-03", "a deleted topic lives: name=" + name + ", topicId=" + topic.id);
+            }
+            for (int i = 0; i < topic.partitions; i++) {
+                if (!records.getOrDefault(topic.id, Map.of()).containsKey(i)) {
+                    throw new SimViolation(
+                            "C-03", "a topic was seen half made: name=" + name + ", " + topic + ", missing=" + i);
+                }
+            }
+        }
+        touched.clear();
+    }
+
+    /** The topics that live. */
+    List<String> names() {
+        return List.copyOf(topics.keySet());
+    }
+
+    /** The records of all partitions of all topics that live. */
+    List<SeenRecord> living() {
+        List<SeenRecord> all = new ArrayList<>();
+        topics.values()
+                .forEach(topic ->
+                        all.addAll(records.getOrDefault(topic.id, Map.of()).values()));
+        return all;
+    }
+
+    /** Somebody asked for a change; it may be made at any time until he has an answer. */
+    void wished(SteppedClient client, CompletableFuture<?> answer) {
+        wishes.add(new Wish(client, answer));
+    }
+
+    /** What is still missing to rest; empty if nothing is. */
+    String whyNotAtRest(SimCluster cluster) {
+        // Who was killed hears no answer.
+        wishes.removeIf(wish -> wish.answer().isDone()
+                || cluster.clients().stream().noneMatch(client -> client.client() == wish.client()));
+        if (!wishes.isEmpty()) {
+            return wishes.size() + " wishes have no answer";
+        }
+        Set<String> lived = new HashSet<>();
+        for (Map.Entry<String, SeenTopic> topic : topics.entrySet()) {
+            lived.add(topic.getValue().id);
+            String why = whyNotAtRest(cluster, topic.getKey(), topic.getValue());
+            if (!why.isEmpty()) {
+                return "topic " + topic.getKey() + ": " + why;
+            }
+        }
+        for (Map.Entry<String, Map<Integer, SeenRecord>> left : records.entrySet()) {
+            if (!lived.contains(left.getKey()) && !left.getValue().isEmpty()) {
+                return "records of a topic that does not live: topicId=" + left.getKey() + ", records="
+                        + left.getValue().keySet();
+            }
+        }
+        Map<String, String> owners = new TreeMap<>();
+        for (SimBroker broker : cluster.brokers()) {
+            String why = whyNotAtRest(broker, owners);
+            if (!why.isEmpty()) {
+                return "broker " + broker.id + ": " + why;
+            }
+        }
+        return "";
+    }
+
+    private String whyNotAtRest(SimCluster cluster, String name, SeenTopic topic) {
+        for (int i = 0; i < topic.partitions; i++) {
+            SeenRecord record = records.getOrDefault(topic.id, Map.of()).get(i);
+            if (record == null) {
+                return "partition " + i + " has no record";
+            }
+            if (!record.target().isEmpty()) {
+                return "a move goes on: partition=" + i + ", " + record;
+            }
+            SimBroker preferred = cluster.broker(record.assignment().get(0));
+            // Who was refused in the name of is held for dead by two witnesses, and leads when it has started again.
+            boolean isTrusted = cluster.network().refusedBy(preferred.machine) < 2;
+            if (isTrusted && record.leader().broker() != preferred.id && isOutOfBalance(preferred.id)) {
+                return "the preferred leader does not lead: partition=" + i + ", " + record;
+            }
+            if (record.isr().size() < record.assignment().size()) {
+                return "the ISR lacks members: partition=" + i + ", " + record;
+            }
+            if (record.minIsr() != Math.min(topic.minIsr, record.assignment().size())) {
+                return "the record has another minimum than the topic: partition=" + i + ", minIsr=" + record.minIsr()
+                        + ", " + topic;
+            }
+            for (int broker : record.assignment()) {
+                ReplicaView view = view(cluster.broker(broker), topic.id, i);
+                boolean leads = record.leader().broker() == broker;
+                if (view == null
+                        || view.leaderEpoch() != record.leaderEpoch()
+                        || !view.role().equals(leads ? "LEADER" : "FOLLOWER")) {
+                    return "broker " + broker + " does not follow the record of " + name + "-" + i + ": view="
+                            + (view == null ? "none" : view.role() + " in epoch " + view.leaderEpoch()) + ", "
+                            + record;
+                }
+            }
+        }
+        return "";
+    }
+
+    /** Whether others lead more of what a broker should lead than the balance lets pass: a tenth. */
+    private boolean isOutOfBalance(int broker) {
+        int preferred = 0;
+        int away = 0;
+        for (SeenRecord record : living()) {
+            if (record.assignment().get(0) == broker) {
+                preferred++;
+                away += record.leader().broker() == broker ? 0 : 1;
+            }
+        }
+        return away * 10 > preferred;
+    }
+
+    private static @Nullable ReplicaView view(SimBroker broker, String topicId, int partition) {
+        for (ReplicaView view : broker.replicas()) {
+            if (view.partition() == partition && view.topicId().toString().equals(topicId)) {
+                return view;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * A broker has no replica, and no log, that the records do not give it; and its logs belong to the same topics as
+     * those of their names elsewhere.
+     */
+    private String whyNotAtRest(SimBroker broker, Map<String, String> owners) {
+        List<String> wanted = new ArrayList<>();
+        for (Map.Entry<String, SeenTopic> topic : topics.entrySet()) {
+            String id = topic.getValue().id;
+            for (int i = 0; i < topic.getValue().partitions; i++) {
+                SeenRecord record = records.getOrDefault(id, Map.of()).get(i);
+                if (record != null && record.assignment().contains(broker.id)) {
+                    wanted.add(topic.getKey() + "-" + i);
+                }
+            }
+        }
+        for (ReplicaView view : broker.replicas()) {
+            String name = nameOf(view.topicId().toString());
+            if (name == null || !wanted.contains(name + "-" + view.partition())) {
+                return "it has a replica that is not its own: topic=" + Objects.requireNonNullElse(name, "none") + ", "
+                        + view.topicId() + "-" + view.partition();
+            }
+        }
+        for (String directory : broker.logs()) {
+            int hyphen = directory.lastIndexOf('-');
+            boolean isLog = hyphen > 0 && lastIds.containsKey(directory.substring(0, hyphen));
+            if (isLog && !wanted.contains(directory)) {
+                return "it has a log that is not its own: folder=" + directory + ", owner=" + broker.ownerOf(directory);
+            }
+            String owner = broker.ownerOf(directory);
+            if (isLog && !owner.equals(owners.computeIfAbsent(directory, name -> owner))) {
+                return "its log belongs to another topic of the name: folder=" + directory + ", owner=" + owner
+                        + ", elsewhere=" + owners.get(directory);
+            }
+        }
+        return "";
+    }
+
+    private @Nullable String nameOf(String id) {
+        for (Map.Entry<String, SeenTopic> topic : topics.entrySet()) {
+            if (topic.getValue().id.equals(id)) {
+                return topic.getKey();
+            }
+        }
+        return null;
+    }
+}
