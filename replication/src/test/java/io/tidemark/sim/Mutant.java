@@ -1,51 +1,69 @@
 package io.tidemark.sim;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /**
- * A bug put back on purpose: a class of the production, compiled with a few words changed, and loaded in its place. It
- * exists in tests only; the simulator that does not find it is not to be trusted.
+ * A deliberate bug that the simulator must detect: a production class with a small change to its source.
  *
- * @param name what is wrong
- * @param type class that is changed, with its package below {@code io.tidemark}
- * @param changes of the source; each text must be there exactly once
- * @param invariants of which one must be found broken
- * @param seeds within which that must happen
- * @param firstSeed the first of them
- * @param plan kinds of faults that the runs are drawn from, with blanks between them; empty for any
- * @param scenario the one story that finds it, instead of seeds; empty for seeds
+ * @param name the name that {@code --mutant} takes
+ * @param type the changed class, relative to {@code io.tidemark}
+ * @param changes the changes to the source, applied in order
+ * @param invariants the mutant is killed if a run violates one of these
+ * @param seed the seed that last killed it
+ * @param plan the kinds of faults to inject, separated by spaces; empty for all
+ * @param scenario the scenario that kills it; empty if a seed does
  */
 record Mutant(
         String name,
         String type,
         List<Change> changes,
         Set<String> invariants,
-        int seeds,
-        long firstSeed,
+        long seed,
         String plan,
         String scenario) {
-    /** Words and what stands there instead. */
-    record Change(String words, String instead) {}
+    /** A comment (group 1), a text block, a string or character literal, a word, or any other single character. */
+    private static final Pattern TOKEN = Pattern.compile(
+            "(//[^\\n]*|/\\*.*?\\*/)|\"{3}.*?\"{3}|\"(?:[^\"\\\\]|\\\\.)*+\"|'(?:[^'\\\\]|\\\\.)*+'|\\w+|\\S",
+            Pattern.DOTALL);
 
-    /** Path of the source below the root of the sources. */
+    /** Replaces a sequence of tokens that occurs exactly once. Whitespace and comments are ignored when matching. */
+    record Change(String original, String replacement) {}
+
+    /** Returns the path of the source file, relative to the source root. */
     String path() {
         return "io/tidemark/" + type.replace('.', '/') + ".java";
     }
 
-    /** The source with its changes. */
-    String change(String source) {
+    String applyTo(String source) {
         String changed = source;
         for (Change change : changes) {
-            int at = changed.indexOf(change.words());
-            if (at < 0 || changed.indexOf(change.words(), at + 1) >= 0) {
-                throw new IllegalStateException("the words to change must be there exactly once: mutant=" + name
-                        + ", type=" + type + ", words=" + change.words());
+            List<MatchResult> tokens = tokens(changed);
+            List<String> texts = texts(tokens);
+            List<String> wanted = texts(tokens(change.original()));
+            int first = Collections.indexOfSubList(texts, wanted);
+            if (first < 0 || first != Collections.lastIndexOfSubList(texts, wanted)) {
+                throw new IllegalStateException("the code to replace " + (first < 0 ? "is missing" : "is ambiguous")
+                        + "; update mutants.txt: mutant=" + name + ", type=" + type + ", code="
+                        + change.original().strip());
             }
-            changed = changed.substring(0, at)
-                    + change.instead()
-                    + changed.substring(at + change.words().length());
+            changed = changed.substring(0, tokens.get(first).start()) + change.replacement() + "\n"
+                    + changed.substring(tokens.get(first + wanted.size() - 1).end());
         }
         return changed;
+    }
+
+    private static List<MatchResult> tokens(String code) {
+        return TOKEN.matcher(code)
+                .results()
+                .filter(token -> token.group(1) == null)
+                .toList();
+    }
+
+    private static List<String> texts(List<MatchResult> tokens) {
+        return tokens.stream().map(MatchResult::group).toList();
     }
 }

@@ -31,6 +31,9 @@ final class MutantLoader extends ClassLoader {
     private static final List<String> LOWER =
             List.of("coordination.", "log.", "wire.", "transport.", "partition.", "controller.", "metadata.");
 
+    /** Stays open, because indexing the class path takes longer than compiling a mutant. */
+    private static @Nullable StandardJavaFileManager files;
+
     private final Map<String, byte[]> changed;
     /** What stands below the mutant's class is not loaded again: it is warm, and runs are short. */
     private final List<String> shared;
@@ -46,34 +49,25 @@ final class MutantLoader extends ClassLoader {
      *
      * @throws IllegalStateException if there is no compiler, or the changed source does not compile
      */
-    static MutantLoader of(Mutant mutant) {
+    static synchronized MutantLoader of(Mutant mutant) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
             throw new IllegalStateException("mutants are compiled: run this with a JDK, not with a JRE");
         }
-        String source = mutant.change(sourceOf(mutant.path()));
+        String source = mutant.applyTo(sourceOf(mutant.path()));
         StringWriter problems = new StringWriter();
-        try (StandardJavaFileManager standard = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
-            Collector collector = new Collector(standard);
-            List<String> options = List.of(
-                    "-proc:none",
-                    "-nowarn",
-                    "-classpath",
-                    System.getProperty("java.class.path"),
-                    "--add-exports",
-                    "java.base/jdk.internal.misc=ALL-UNNAMED");
-            boolean compiled = compiler.getTask(
-                            problems, collector, null, options, null, List.of(new Source(mutant.path(), source)))
-                    .call();
-            if (!compiled) {
-                throw new IllegalStateException("mutant does not compile: " + mutant.name() + "\n" + problems);
-            }
-            Map<String, byte[]> classes = new TreeMap<>();
-            collector.outputs.forEach((name, bytes) -> classes.put(name, bytes.toByteArray()));
-            return new MutantLoader(classes, below(mutant.type()));
-        } catch (IOException failed) {
-            throw new UncheckedIOException("the compiler's files cannot be closed: mutant=" + mutant.name(), failed);
+        if (files == null) {
+            files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8);
         }
+        Collector collector = new Collector(files);
+        List<String> options = List.of("-proc:none", "-nowarn", "-XDstringConcat=inline");
+        if (!compiler.getTask(problems, collector, null, options, null, List.of(new Source(mutant.path(), source)))
+                .call()) {
+            throw new IllegalStateException("mutant does not compile: " + mutant.name() + "\n" + problems);
+        }
+        Map<String, byte[]> classes = new TreeMap<>();
+        collector.outputs.forEach((name, bytes) -> classes.put(name, bytes.toByteArray()));
+        return new MutantLoader(classes, below(mutant.type()));
     }
 
     private static List<String> below(String type) {
@@ -141,26 +135,15 @@ final class MutantLoader extends ClassLoader {
         return defineClass(name, bytes, 0, bytes.length);
     }
 
-    /** Runs a seed with the mutant; gives the invariant that was broken, or an empty text. */
-    String run(long seed, String plan) {
+    /** Calls {@link MutantRun#run} on this loader's copy of the classes. */
+    String run(String scenario, long seed, String plan) {
         try {
-            return (String) entry().getMethod("run", long.class, String.class).invoke(null, seed, plan);
-        } catch (ReflectiveOperationException failed) {
-            throw new IllegalStateException("the run with a mutant failed", failed);
+            return (String) loadClass(MutantRun.class.getName())
+                    .getMethod("run", String.class, long.class, String.class)
+                    .invoke(null, scenario, seed, plan);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot run the mutant: scenario=" + scenario + ", seed=" + seed, e);
         }
-    }
-
-    /** Tells a story with the mutant; gives the invariant that was broken, or an empty text. */
-    String scenario(String name) {
-        try {
-            return (String) entry().getMethod("story", String.class).invoke(null, name);
-        } catch (ReflectiveOperationException failed) {
-            throw new IllegalStateException("the story with a mutant failed", failed);
-        }
-    }
-
-    private Class<?> entry() throws ClassNotFoundException {
-        return loadClass("io.tidemark.sim.MutantRun", true);
     }
 
     /** A source in memory. */

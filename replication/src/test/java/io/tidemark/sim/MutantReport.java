@@ -1,43 +1,49 @@
 package io.tidemark.sim;
 
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs seeds with a mutant until one finds it. A seed that finds it counts only if the unchanged code passes it.
+ * The result of running a mutant.
  *
- * @param mutant what was put back
- * @param seeds how many seeds were run
- * @param invariant what was found broken, null if nothing was within the mutant's number of seeds
- * @param seed that found it
+ * @param mutant the mutant
+ * @param runs the number of runs
+ * @param invariant the expected invariant that the last run violated; null if the mutant survived
+ * @param seed the seed of the last run
+ * @param otherFailures failures that do not count, because the mutant does not list them
  */
-record MutantReport(Mutant mutant, int seeds, @Nullable String invariant, long seed) {
+record MutantReport(Mutant mutant, int runs, @Nullable String invariant, long seed, Set<String> otherFailures) {
+    /** Any protocol change alters what a seed does, so the search continues well past the recorded seed. */
+    private static final int SEEDS_MAX = 300;
+
     /**
-     * Tries one mutant.
+     * Runs the mutant's scenario, or consecutive seeds until one kills it.
      *
-     * @throws SimViolation if the unchanged code does not pass the seed that finds the mutant
+     * @throws SimViolation if the unchanged code also fails the run that kills the mutant
      */
     static MutantReport of(Mutant mutant, long firstSeed) {
         MutantLoader loader = MutantLoader.of(mutant);
-        for (int i = 0; i < mutant.seeds(); i++) {
+        int limit = mutant.scenario().isEmpty() ? SEEDS_MAX : 1;
+        Set<String> otherFailures = new TreeSet<>();
+        for (int i = 0; i < limit; i++) {
             long seed = firstSeed + i;
-            boolean isScenario = !mutant.scenario().isEmpty();
-            String broken = isScenario ? loader.scenario(mutant.scenario()) : loader.run(seed, mutant.plan());
-            if (mutant.invariants().contains(broken)) {
-                String unchanged = isScenario ? MutantRun.scenario(mutant.scenario()) : MutantRun.run(seed, mutant.plan());
+            String failure = loader.run(mutant.scenario(), seed, mutant.plan());
+            if (mutant.invariants().contains(failure)) {
+                String unchanged = MutantRun.run(mutant.scenario(), seed, mutant.plan());
                 if (!unchanged.isEmpty()) {
                     throw new SimViolation(
                             unchanged,
-                            "the unchanged code does not pass either: seed=" + seed + ", faults=" + mutant.plan()
-                                    + ", story=" + mutant.scenario() + ", mutant=" + mutant.name());
+                            "the unchanged code fails too: seed=" + seed + ", faults=" + mutant.plan() + ", scenario="
+                                    + mutant.scenario() + ", mutant=" + mutant.name());
                 }
-                return new MutantReport(mutant, i + 1, broken, seed);
+                return new MutantReport(mutant, i + 1, failure, seed, otherFailures);
             }
-            if (!broken.isEmpty()) {
-                Output.line("    mutant " + mutant.name() + " broke " + broken + " with seed " + seed
-                        + ", which is not what it should break: " + mutant.invariants());
+            if (!failure.isEmpty()) {
+                otherFailures.add(failure);
             }
         }
-        return new MutantReport(mutant, mutant.seeds(), null, -1);
+        return new MutantReport(mutant, limit, null, firstSeed + limit - 1, otherFailures);
     }
 
     boolean isKilled() {
@@ -46,10 +52,12 @@ record MutantReport(Mutant mutant, int seeds, @Nullable String invariant, long s
 
     @Override
     public String toString() {
-        return isKilled()
-                ? String.format(
-                        "killed by %s with %d seeds (%s): %s",
-                        invariant, seeds, mutant.scenario().isEmpty() ? "seed " + seed : mutant.scenario(), mutant.name())
-                : String.format("NOT killed with %d seeds: %s", seeds, mutant.name());
+        if (!isKilled()) {
+            return "NOT killed: " + mutant.name() + "; runs=" + runs + ", expected="
+                    + new TreeSet<>(mutant.invariants()) + ", otherFailures=" + otherFailures;
+        }
+        String run = mutant.scenario().isEmpty() ? "seed " + seed : mutant.scenario();
+        String advice = runs > 1 ? "; took " + runs + " runs, record '" + run + "' in mutants.txt" : "";
+        return "killed by " + invariant + " (" + run + "): " + mutant.name() + advice;
     }
 }

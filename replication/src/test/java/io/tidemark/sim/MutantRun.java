@@ -62,7 +62,10 @@ public final class MutantRun {
      * @param plan kinds of faults of which it is drawn, with blanks between them; empty for any
      * @return the invariant that was broken, or an empty text
      */
-    public static String run(long seed, String plan) {
+    public static String run(String scenario, long seed, String plan) {
+        if (!scenario.isEmpty()) {
+            return scenario(scenario);
+        }
         SimViolation violation =
                 SimRun.of(seed, plan, false).withEmbeddedClients(false).run().violation();
         return violation == null ? "" : violation.invariant();

@@ -27,14 +27,14 @@ class MutantTest {
             List<Future<MutantReport>> runs = new ArrayList<>();
             for (Mutant mutant : mutants) {
                 runs.add(executor.submit(() -> {
-                    MutantReport report = MutantReport.of(mutant, mutant.firstSeed());
+                    MutantReport report = MutantReport.of(mutant, mutant.seed());
                     Output.line(report.toString());
                     return report;
                 }));
             }
             for (Future<MutantReport> run : runs) {
                 MutantReport report = run.get();
-                seeds += report.seeds();
+                seeds += report.runs();
                 if (!report.isKilled()) {
                     alive.add(report.mutant().name());
                 }

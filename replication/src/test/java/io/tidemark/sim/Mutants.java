@@ -47,9 +47,8 @@ final class Mutants {
         String type = nextField("type");
         Set<String> invariants = Set.of(nextField("invariants").split(" ", -1));
         next();
-        String scenario = optional("story");
-        int seeds = scenario.isEmpty() ? Integer.parseInt(optional("seeds")) : 1;
-        long firstSeed = scenario.isEmpty() ? Long.parseLong(optional("from")) : 1;
+        String scenario = optional("scenario");
+        long seed = scenario.isEmpty() ? Long.parseLong(optional("seed")) : 1;
         String plan = optional("faults");
         List<Mutant.Change> changes = new ArrayList<>();
         while (line.equals("words")) {
@@ -59,7 +58,7 @@ final class Mutants {
         if (!line.isBlank()) {
             throw new IllegalStateException("a mutant of " + FILE + " must end with an empty line: " + line);
         }
-        return new Mutant(name, type, changes, invariants, seeds, firstSeed, plan, scenario);
+        return new Mutant(name, type, changes, invariants, seed, plan, scenario);
     }
 
     /** The field if this line has it, then the next line; else nothing. */

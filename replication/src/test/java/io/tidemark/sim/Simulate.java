@@ -78,7 +78,7 @@ public final class Simulate {
         int killed = 0;
         for (Mutant mutant : Mutants.all()) {
             if (name.equals("all") || name.equals(mutant.name())) {
-                MutantReport report = MutantReport.of(mutant, firstSeed < 0 ? mutant.firstSeed() : firstSeed);
+                MutantReport report = MutantReport.of(mutant, firstSeed < 0 ? mutant.seed() : firstSeed);
                 Output.line(report.toString());
                 tried++;
                 killed += report.isKilled() ? 1 : 0;
