@@ -2,7 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
-import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneProxy;
 import io.tidemark.transport.NettyTransport;

@@ -1,9 +1,7 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.log.JvmFlags;
-import io.tidemark.transport.NettyTransport;
-import org.agrona.concurrent.SystemEpochClock;
-import org.agrona.concurrent.SystemNanoClock;
 
 /**
  * A client of a cluster: one thread and its connections, shared by the producers, consumers and the admin opened from
@@ -50,11 +48,7 @@ public interface Client extends AutoCloseable {
      */
     static Client connect(String target, ClientConfig config) {
         JvmFlags.require();
-        return TidemarkClient.connect(
-                BrokerAddresses.of(target, config),
-                config,
-                NettyTransport.factory(),
-                new ClientAgent.Clocks(SystemNanoClock.INSTANCE, SystemEpochClock.INSTANCE));
+        return TidemarkClient.connect(target, config);
     }
 
     /**

@@ -22,7 +22,7 @@ public final class ClientClosedException extends TidemarkException {
      * @param text what, where and what to do
      * @param cause what ended the client, null if somebody closed it
      */
-    ClientClosedException(String text, @Nullable Throwable cause) {
+    public ClientClosedException(String text, @Nullable Throwable cause) {
         super(ErrorCode.BROKER_CLOSING, text, cause);
     }
 
@@ -31,7 +31,7 @@ public final class ClientClosedException extends TidemarkException {
     }
 
     @Override
-    TidemarkException withUnknownOutcome() {
+    public TidemarkException withUnknownOutcome() {
         return new ClientClosedException(unknownOutcomeMessage(), getCause(), true);
     }
 }

@@ -18,7 +18,14 @@ public final class DeliveryTimeoutException extends TidemarkException {
         this(ErrorCode.REQUEST_TIMED_OUT, text, true);
     }
 
-    DeliveryTimeoutException(ErrorCode reason, String text, boolean outcomeUnknown) {
+    /**
+     * Creates an exception that states whether the operation may have taken effect.
+     *
+     * @param reason the error code
+     * @param text the detail message
+     * @param outcomeUnknown see {@link #outcomeUnknown()}
+     */
+    public DeliveryTimeoutException(ErrorCode reason, String text, boolean outcomeUnknown) {
         super(reason, text, null, outcomeUnknown);
     }
 }

@@ -21,7 +21,15 @@ public class TidemarkException extends RuntimeException {
         this(reason, text, cause, false);
     }
 
-    TidemarkException(ErrorCode reason, String text, @Nullable Throwable cause, boolean outcomeUnknown) {
+    /**
+     * Creates an exception that states whether the operation may have taken effect.
+     *
+     * @param reason the error code
+     * @param text the detail message
+     * @param cause the cause, or null
+     * @param outcomeUnknown see {@link #outcomeUnknown()}
+     */
+    public TidemarkException(ErrorCode reason, String text, @Nullable Throwable cause, boolean outcomeUnknown) {
         super(text, cause);
         this.outcomeUnknown = outcomeUnknown;
         this.reason = reason;
@@ -55,8 +63,13 @@ public class TidemarkException extends RuntimeException {
         return outcomeUnknown;
     }
 
-    /** A copy for an operation that may have taken effect. The original may be shared with others that did not. */
-    TidemarkException withUnknownOutcome() {
+    /**
+     * Returns a copy for an operation that may have taken effect. This exception is unchanged, because it may be
+     * shared with operations that did not.
+     *
+     * @return an exception with the same reason and cause, whose {@link #outcomeUnknown()} is true
+     */
+    public TidemarkException withUnknownOutcome() {
         return new TidemarkException(reason, unknownOutcomeMessage(), getCause(), true);
     }
 

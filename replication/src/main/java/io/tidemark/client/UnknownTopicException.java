@@ -20,7 +20,7 @@ public final class UnknownTopicException extends TidemarkException {
     }
 
     @Override
-    TidemarkException withUnknownOutcome() {
+    public TidemarkException withUnknownOutcome() {
         return new UnknownTopicException(unknownOutcomeMessage(), true);
     }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-import io.tidemark.client.SteppedClient;
+import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.wire.AdminReply;
 import java.util.ArrayList;

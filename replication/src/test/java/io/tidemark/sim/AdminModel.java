@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-import io.tidemark.client.SteppedClient;
+import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -3,7 +3,7 @@ package io.tidemark.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.client.SteppedClient;
+import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
@@ -49,8 +49,8 @@ class SimAbsenceScenarioTest {
                 "clients are told of replicas that are added: " + adding,
                 () -> Stream.ofNullable(client.partitions(SimClient.TOPIC))
                         .flatMap(List::stream)
-                        .anyMatch(
-                                told -> told.partitionEpoch() == scenario.record().partitionEpoch()
+                        .anyMatch(told ->
+                                told.partitionEpoch() == scenario.record().partitionEpoch()
                                         && told.adding().equals(adding)));
     }
 

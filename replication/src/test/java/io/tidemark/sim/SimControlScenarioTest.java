@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.SteppedClient;
+import io.tidemark.client.internal.SteppedClient;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +101,8 @@ class SimControlScenarioTest {
             SimBroker controller = scenario.controller();
             scenario.commit(3);
             scenario.life(controller).stallConductor(60 * SECOND_NS);
-            scenario.await("another controller", () -> scenario.controller() != controller && scenario.leader() != controller);
+            scenario.await(
+                    "another controller", () -> scenario.controller() != controller && scenario.leader() != controller);
             SimBroker leader = scenario.leader();
             scenario.kill(leader);
             scenario.commit(3);
@@ -148,8 +149,9 @@ class SimControlScenarioTest {
             AdminModel model = scenario.cluster.oracle().admin();
             await(scenario, scenario.client.client().createTopic(SIDE, MANY, 3, 2, false));
             scenario.runFor(3 * SECOND_NS);
-            SimBroker dead =
-                    scenario.controller() == scenario.cluster.broker(1) ? scenario.cluster.broker(2) : scenario.cluster.broker(1);
+            SimBroker dead = scenario.controller() == scenario.cluster.broker(1)
+                    ? scenario.cluster.broker(2)
+                    : scenario.cluster.broker(1);
             int before = requestsOfOthers(scenario, dead);
             scenario.kill(dead);
             scenario.await(

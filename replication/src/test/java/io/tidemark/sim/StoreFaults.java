@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-import io.tidemark.client.SteppedClient;
+import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;

@@ -1,0 +1,102 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Asks the controller for a change of the cluster. */
+final class AdminCall extends Call<AdminReply> {
+    private final AdminCommand command;
+    private final Metadata metadata;
+    private final ErrorCode doneBefore;
+    /** Requests sent and not clearly rejected. */
+    private final AtomicInteger unresolved = new AtomicInteger();
+
+    /**
+     * A call.
+     *
+     * @param what it is, for messages
+     * @param command what to do
+     * @param doneBefore the refusal that means success after an attempt whose reply was lost, since that attempt may be
+     *     what did it; {@link ErrorCode#NONE} if there is none
+     * @param metadata of the client
+     * @param deadlineNs when it fails
+     */
+    AdminCall(String what, AdminCommand command, ErrorCode doneBefore, Metadata metadata, long deadlineNs) {
+        super(what, deadlineNs);
+        this.command = command;
+        this.doneBefore = doneBefore;
+        this.metadata = metadata;
+    }
+
+    @Override
+    @Nullable
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
+        final HostPort address = view.address(view.cluster().controller());
+        if (address == null) {
+            again(ErrorCode.NOT_CONTROLLER, "no broker is known to be the controller");
+            metadata.refresh();
+            return null;
+        }
+        final BrokerConnection link = links.link(address);
+        if (!link.isReady()) {
+            // The controller may be gone; somebody else may be known to have taken over.
+            metadata.refresh();
+        }
+        return link;
+    }
+
+    @Override
+    void encode(MessageWriter writer, long correlationId) {
+        unresolved.incrementAndGet();
+        command.encode(writer, correlationId);
+    }
+
+    @Override
+    void decode(MessageReader messages, Frame frame) {
+        final AdminReply reply =
+                AdminReply.decode(messages.adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
+        final ErrorCode code = reply.code();
+        final String message = reply.message().isEmpty() ? code.text() : reply.message();
+        if (isRejection(code)) {
+            unresolved.decrementAndGet();
+        }
+        if (code == ErrorCode.NONE || (code == doneBefore && outcomeUnknown())) {
+            answer(new AdminReply(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
+        } else if (code == ErrorCode.UNKNOWN_TOPIC) {
+            // The controller has read all topics; no other broker knows better.
+            fail(new UnknownTopicException(message));
+        } else if (code.retriable()) {
+            metadata.refresh();
+            again(code, code + ": " + message);
+        } else {
+            fail(new TidemarkException(code, message, null));
+        }
+    }
+
+    /** Whether any attempt so far may have changed the cluster. Any thread. */
+    boolean mayHaveTakenEffect() {
+        return unresolved.get() > 0;
+    }
+
+    /** NOT_CONTROLLER is absent: a controller that resigns also sends it for writes in flight. */
+    private static boolean isRejection(ErrorCode code) {
+        return switch (code) {
+            case UNKNOWN_TOPIC,
+                    TOPIC_EXISTS,
+                    INVALID_REQUEST,
+                    NO_CHANGE,
+                    BACK_PRESSURE,
+                    UNSUPPORTED_VERSION,
+                    WRONG_CLUSTER -> true;
+            default -> false;
+        };
+    }
+}

@@ -1,0 +1,84 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.BrokersUnreachableException;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * The brokers that a client connects to first.
+ *
+ * @param addresses one or more
+ * @param clusterId that they must belong to; empty to take that of the first broker that replies
+ */
+record BrokerAddresses(List<HostPort> addresses, String clusterId) {
+    /**
+     * Addresses of brokers.
+     *
+     * @param target host:port, separated by commas, or the URI of the coordination service, which is then asked once
+     * @param config times
+     * @return one or more
+     * @throws IllegalArgumentException if the target is neither
+     * @throws BrokersUnreachableException if the coordination service does not answer or knows no broker
+     */
+    static BrokerAddresses of(String target, ClientConfig config) {
+        return target.contains("://") || target.startsWith("local:")
+                ? registered(target, config)
+                : new BrokerAddresses(HostPort.parse(target), "");
+    }
+
+    private static BrokerAddresses registered(String uri, ClientConfig config) {
+        final CoordinationConfig times = config.coordinationSecurity()
+                .applyTo(CoordinationConfig.builder()
+                        .operationTimeout(config.connectTimeout())
+                        .connectTimeout(config.connectTimeout())
+                        .clientName("tidemark-client"))
+                .build();
+        final List<HostPort> addresses = new ArrayList<>();
+        final String clusterId;
+        try (Coordination coordination = Coordinations.open(uri, times)) {
+            for (Entry entry : coordination
+                    .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
+                    .toCompletableFuture()
+                    .get()
+                    .entries()) {
+                final BrokerRegistration broker =
+                        MetadataJson.decodeBroker(entry.key().toString(), entry.value());
+                addresses.add(new HostPort(broker.host(), broker.port()));
+            }
+            clusterId = coordination
+                    .get(MetadataKeys.CLUSTER_ID, ReadMode.LINEARIZABLE)
+                    .toCompletableFuture()
+                    .get()
+                    .map(Entry::valueText)
+                    .orElse("");
+        } catch (ExecutionException e) {
+            throw unreachable(uri, config, String.valueOf(e.getCause()));
+        } catch (CoordinationException e) {
+            throw unreachable(uri, config, String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw unreachable(uri, config, "interrupted");
+        }
+        if (addresses.isEmpty()) {
+            throw unreachable(uri, config, "no broker is registered");
+        }
+        return new BrokerAddresses(addresses, clusterId);
+    }
+
+    private static BrokersUnreachableException unreachable(String uri, ClientConfig config, String cause) {
+        return new BrokersUnreachableException("no broker found: coordination=" + uri + ", connectTimeoutMs="
+                + config.connectTimeout().toMillis() + ", cause=" + cause
+                + "; check that the coordination service and the brokers are running");
+    }
+}

@@ -1,0 +1,479 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.BackPressureException;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.OffsetCallback;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.client.SendCallback;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.RecordHeaders;
+import io.tidemark.wire.ErrorCode;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The application's side of a producer: routes records and puts them into the queues of their partitions. Any thread.
+ */
+final class ClientProducer implements Producer {
+    /** Bytes of a batch before its first record. */
+    private static final int BATCH_HEADER_BYTES = 61;
+
+    /** In place of a partition: the key selects it. Not an int, so that no caller's partition is mistaken for it. */
+    private static final long BY_KEY = Long.MIN_VALUE;
+
+    /** In place of the hash of a key, which can be any int. */
+    private static final long NO_HASH = Long.MIN_VALUE;
+
+    private final ProducerConfig config;
+    private final ClientAgent agent;
+    private final Metadata metadata;
+    private final NanoClock clock;
+    private final EpochClock epochClock;
+    private final BatchPool pool;
+    private final Sender sender;
+    private final ConcurrentHashMap<String, TopicQueues> topics = new ConcurrentHashMap<>();
+    private final long blockTimeoutNs;
+    private final long deliveryTimeoutNs;
+
+    /**
+     * A lock, since threads that flush must wait for the client's thread. It is touched per batch only while somebody
+     * flushes.
+     */
+    private final ReentrantLock flushLock = new ReentrantLock();
+
+    private final Condition completed = flushLock.newCondition();
+    private volatile boolean closed;
+    private volatile boolean closeInterrupted;
+    private volatile @Nullable TidemarkException ended;
+
+    /**
+     * A producer; its sender is to be driven by the agent.
+     *
+     * @param config of it
+     * @param context of the client
+     */
+    ClientProducer(ProducerConfig config, ClientAgent.Context context) {
+        this.config = config;
+        this.agent = context.agent();
+        this.metadata = context.metadata();
+        this.clock = context.clock();
+        this.epochClock = context.epochClock();
+        // One codec for all batches: they are built, and so compressed, by the client's thread.
+        final BatchBuilder codec = new BatchBuilder(BATCH_HEADER_BYTES).compression(config.compression());
+        this.pool = new BatchPool(config.batchBytes(), config.bufferBytes(), codec);
+        this.sender = new Sender(config, pool, context, this::onCompleted);
+        this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
+        this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
+    }
+
+    /**
+     * The client's side of this producer.
+     *
+     * @return owned by the client's thread
+     */
+    Sender sender() {
+        return sender;
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value) {
+        final SendFuture future = new SendFuture();
+        append(topic, BY_KEY, key, value, null, future);
+        return future;
+    }
+
+    @Override
+    public void send(String topic, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
+        append(topic, BY_KEY, key, value, null, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
+        final SendFuture future = new SendFuture();
+        append(topic, BY_KEY, key, value, headers, future);
+        return future;
+    }
+
+    @Override
+    public void send(
+            String topic,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            RecordHeaders headers,
+            SendCallback callback) {
+        append(topic, BY_KEY, key, value, headers, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
+        final SendFuture future = new SendFuture();
+        append(topic, partition, key, value, null, future);
+        return future;
+    }
+
+    @Override
+    public void send(
+            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback) {
+        append(topic, partition, key, value, null, callback);
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(
+            String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
+        final SendFuture future = new SendFuture();
+        append(topic, partition, key, value, headers, future);
+        return future;
+    }
+
+    @Override
+    public void send(
+            String topic,
+            int partition,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            RecordHeaders headers,
+            SendCallback callback) {
+        append(topic, partition, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, BY_KEY, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, partition, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, BY_KEY, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic,
+            int partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        append(topic, partition, key, value, headers, callback);
+    }
+
+    @Override
+    public void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        appendRange(topic, BY_KEY, value, index, length, callback);
+    }
+
+    @Override
+    public void sendBuffer(
+            String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        appendRange(topic, partition, value, index, length, callback);
+    }
+
+    private void append(
+            String topic,
+            long partition,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes = checkRecord(topic, key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    private void append(
+            String topic,
+            long partition,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes =
+                checkRecord(topic, key == null ? 0 : key.remaining(), value == null ? 0 : value.remaining(), headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.appendBuffers(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    private void append(
+            String topic,
+            long partition,
+            @Nullable DirectBuffer key,
+            @Nullable DirectBuffer value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes =
+                checkRecord(topic, key == null ? 0 : key.capacity(), value == null ? 0 : value.capacity(), headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.appendBuffers(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    private void appendRange(
+            String topic, long partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
+        // The host may have turned Agrona's bounds checks off.
+        Objects.checkFromIndexSize(index, length, value.capacity());
+        final int bytes = checkRecord(topic, 0, length, null);
+        final PartitionQueue queue = route(topic, partition, NO_HASH, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, value, index, length);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
+    private int checkRecord(String topic, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
+        checkOpen();
+        final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
+        final long size = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(keyLength, valueLength) + headersBytes;
+        if (size > config.batchBytes()) {
+            throw new IllegalArgumentException("record too large: topic=" + topic + ", sizeBytes=" + size
+                    + ", batchBytes=" + config.batchBytes() + "; raise batchBytes or send less in one record");
+        }
+        return keyLength + valueLength + headersBytes;
+    }
+
+    /** The queue for a record, or null if the topic is unknown, which the callback has then been told. */
+    private @Nullable PartitionQueue route(String topic, long partition, long keyHash, OffsetCallback callback) {
+        Objects.requireNonNull(callback, "callback");
+        TopicQueues queues = topics.get(topic);
+        if (queues == null) {
+            try {
+                agent.awaitTopic(topic, blockTimeoutNs);
+            } catch (UnknownTopicException e) {
+                callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
+                return null;
+            }
+            queues = topics.computeIfAbsent(topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs));
+        }
+        final MetadataSnapshot view = metadata.view();
+        if (partition != BY_KEY) {
+            return queues.explicit(view, (int) partition);
+        }
+        return keyHash == NO_HASH ? queues.next(view) : queues.byKeyHash(view, (int) keyHash);
+    }
+
+    /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
+    private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes) {
+        BatchBuilder batch = queue.beginAppend(contentBytes, clock);
+        if (batch != null) {
+            return batch;
+        }
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
+        agent.wakeUp();
+        do {
+            awaitMemory(queue, deadlineNs);
+            batch = queue.beginAppend(contentBytes, clock);
+        } while (batch == null);
+        return batch;
+    }
+
+    private void endAppend(PartitionQueue queue, OffsetCallback callback) {
+        if (queue.endAppend(callback)) {
+            sender.onNewBatch(queue);
+        }
+    }
+
+    private void awaitMemory(PartitionQueue queue, long deadlineNs) {
+        try {
+            if (!agent.isOwnThread() && pool.await(clock, deadlineNs)) {
+                checkOpen();
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            checkOpen();
+            throw new BackPressureException("interrupted while waiting for memory: topic=" + queue.topic()
+                    + ", partition=" + queue.partition() + "; the record was not sent");
+        }
+        checkOpen();
+        throw new BackPressureException("no memory for a record in time: topic=" + queue.topic() + ", partition="
+                + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
+                + config.blockTimeout() + "; send more slowly, or raise bufferBytes"
+                + agent.cluster().warning());
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw closedException();
+        }
+    }
+
+    private TidemarkException closedException() {
+        final TidemarkException why = ended;
+        return why != null ? why : new ClientClosedException("the producer is closed");
+    }
+
+    @Override
+    public void flush() {
+        if (agent.isOwnThread()) {
+            throw new IllegalStateException("flush called from a callback: it would wait for itself");
+        }
+        final List<PartitionQueue> queues = allQueues();
+        final long[] targets = new long[queues.size()];
+        for (int i = 0; i < targets.length; i++) {
+            targets[i] = queues.get(i).appendedCount();
+        }
+        sender.flushers().incrementAndGet();
+        agent.wakeUp();
+        flushLock.lock();
+        try {
+            for (int i = 0; i < targets.length; i++) {
+                while (queues.get(i).completedCount() - targets[i] < 0 && ended == null) {
+                    completed.await();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new TidemarkException(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    "interrupted while flushing; the records are still being sent",
+                    e,
+                    true);
+        } finally {
+            flushLock.unlock();
+            sender.flushers().decrementAndGet();
+        }
+    }
+
+    private List<PartitionQueue> allQueues() {
+        final List<PartitionQueue> all = new ArrayList<>();
+        topics.values().forEach(queues -> queues.addTo(all));
+        return all;
+    }
+
+    private void onCompleted() {
+        if (sender.flushers().get() > 0) {
+            flushLock.lock();
+            try {
+                completed.signalAll();
+            } finally {
+                flushLock.unlock();
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        if (ended != null) {
+            return;
+        }
+        if (agent.isOwnThread()) {
+            throw new IllegalStateException("the producer was closed from a callback: it would wait for itself");
+        }
+        closed = true;
+        // Whoever closes it a second time meanwhile waits as well: nothing is completed after a close has returned.
+        try {
+            flush();
+        } catch (TidemarkException interrupted) {
+            // Never decremented: the remaining batches must not linger.
+            sender.flushers().incrementAndGet();
+            closeInterrupted = true;
+            agent.wakeUp();
+            throw interrupted;
+        }
+        agent.remove(this);
+    }
+
+    /** Finishes an interrupted close once all records are completed, and then returns true. The client's thread. */
+    boolean finishInterruptedClose() {
+        if (!closeInterrupted || !sender.isIdle()) {
+            return false;
+        }
+        end(closedException());
+        return true;
+    }
+
+    /**
+     * Fails what is not completed. The client's thread only.
+     *
+     * @param failure why
+     */
+    void end(TidemarkException failure) {
+        if (ended != null) {
+            return;
+        }
+        closed = true;
+        ended = failure;
+        sender.failAll(allQueues(), failure);
+        flushLock.lock();
+        try {
+            completed.signalAll();
+        } finally {
+            flushLock.unlock();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "Producer[acks=" + config.acks() + ", deliveryTimeoutMs="
+                + TimeUnit.NANOSECONDS.toMillis(deliveryTimeoutNs) + "]";
+    }
+}

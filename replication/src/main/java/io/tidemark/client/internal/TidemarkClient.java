@@ -1,0 +1,140 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.Admin;
+import io.tidemark.client.BrokersUnreachableException;
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.TransportFactory;
+import java.util.List;
+import java.util.Set;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+
+/** A client: its agent on a thread of its own. Any thread. */
+public final class TidemarkClient implements Client {
+    private static final ClientAgent.Clocks SYSTEM_CLOCKS =
+            new ClientAgent.Clocks(SystemNanoClock.INSTANCE, SystemEpochClock.INSTANCE);
+
+    private final ClientAgent agent;
+    private final ClientThread thread;
+    private final ClientAgent.Context context;
+    private final ClientAdmin admin;
+
+    private TidemarkClient(ClientAgent agent, ClientThread thread, ClientAgent.Context context) {
+        this.agent = agent;
+        this.thread = thread;
+        this.context = context;
+        this.admin = new ClientAdmin(context);
+    }
+
+    /** Connects over TCP with the system clocks; see {@link Client#connect(String, ClientConfig)}. */
+    public static TidemarkClient connect(String target, ClientConfig config) {
+        return connect(BrokerAddresses.of(target, config), config, NettyTransport.factory(), SYSTEM_CLOCKS);
+    }
+
+    /**
+     * Starts a client and waits until a broker has told about the cluster.
+     *
+     * @param brokers to connect to
+     * @param config times
+     * @param transports opens the network
+     * @param clocks time
+     * @return the client
+     * @throws BrokersUnreachableException if none did in time
+     */
+    static TidemarkClient connect(
+            BrokerAddresses brokers, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
+        final List<HostPort> addresses = brokers.addresses();
+        final ClientAgent agent = new ClientAgent(addresses, config, transports, clocks);
+        agent.cluster().bind(brokers.clusterId());
+        final ClientThread thread = ClientThread.start(agent);
+        boolean connected = false;
+        try {
+            final ClientAgent.Context context = agent.started().join();
+            final long deadlineNs =
+                    Deadlines.after(clocks.nanoClock().nanoTime(), Deadlines.durationNs(config.connectTimeout()));
+            final MetadataReplyReader reply = firstMetadata(agent, context, addresses, deadlineNs, config);
+            agent.inspect(() -> {
+                context.metadata().learn(reply);
+                return true;
+            });
+            connected = true;
+            return new TidemarkClient(agent, thread, context);
+        } finally {
+            if (!connected) {
+                thread.stop();
+            }
+        }
+    }
+
+    /** Starts the client of a broker in this process. Does not wait for the broker, which the caller may be running. */
+    public static TidemarkClient embedded(String host, int port, ClientConfig config, TransportFactory transports) {
+        final ClientAgent agent = new ClientAgent(List.of(new HostPort(host, port)), config, transports, SYSTEM_CLOCKS);
+        final ClientThread thread = ClientThread.start(agent);
+        return new TidemarkClient(agent, thread, agent.started().join());
+    }
+
+    private static MetadataReplyReader firstMetadata(
+            ClientAgent agent,
+            ClientAgent.Context context,
+            List<HostPort> addresses,
+            long deadlineNs,
+            ClientConfig config) {
+        try {
+            return agent.ask(new MetadataCall(Set.of(), 0, deadlineNs));
+        } catch (TidemarkException e) {
+            if (e instanceof ClientClosedException || e.getCause() instanceof InterruptedException) {
+                throw e;
+            }
+            final String failures = agent.inspect(() -> context.links().failures());
+            throw new BrokersUnreachableException("no broker answered: addresses=" + addresses + ", connectTimeoutMs="
+                    + config.connectTimeout().toMillis() + ", failures=[" + failures
+                    + "]; check that brokers are running there"
+                    + agent.cluster().warning());
+        }
+    }
+
+    @Override
+    public Producer producer(ProducerConfig config) {
+        final ClientProducer producer = new ClientProducer(config, context);
+        agent.add(producer);
+        return producer;
+    }
+
+    @Override
+    public Consumer consumer(ConsumerConfig config) {
+        final ClientConsumer consumer = new ClientConsumer(config, context);
+        agent.add(consumer);
+        return consumer;
+    }
+
+    @Override
+    public Admin admin() {
+        return admin;
+    }
+
+    @Override
+    public void close() {
+        if (agent.isOwnThread()) {
+            throw new IllegalStateException("the client was closed from a callback: it would wait for itself");
+        }
+        thread.stop();
+    }
+
+    /** Closes the client from any thread. Called from a callback, it takes effect when the callback returns. */
+    public void stop() {
+        thread.stop();
+    }
+
+    /** Whether the client's thread has ended. */
+    public boolean hasStopped() {
+        return thread.hasEnded();
+    }
+}

@@ -1,0 +1,134 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TopicDescription;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/** The queues of one producer for one topic, and the choice between them. Any thread. */
+final class TopicQueues {
+    private record Choice(MetadataSnapshot view, int partitionCount, List<Integer> withLeader) {}
+
+    private final String topic;
+    private final BatchPool pool;
+    private final long deliveryTimeoutNs;
+    private final AtomicInteger turn = new AtomicInteger();
+    private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
+    private volatile @Nullable Choice choice;
+
+    /**
+     * Queues of a topic, none yet.
+     *
+     * @param topic name
+     * @param pool memory of the producer
+     * @param deliveryTimeoutNs time from a record until it fails
+     */
+    TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs) {
+        this.topic = topic;
+        this.pool = pool;
+        this.deliveryTimeoutNs = deliveryTimeoutNs;
+    }
+
+    /** The queue of the partition that a key with this {@link Murmur2} hash selects. */
+    PartitionQueue byKeyHash(MetadataSnapshot view, int hash) {
+        final int count = choice(view).partitionCount;
+        if (count == 0) {
+            throw noPartitions();
+        }
+        return queue(Murmur2.partition(hash, count));
+    }
+
+    /** The queue of the next partition in turn that has a leader, or of any partition if none has. */
+    PartitionQueue next(MetadataSnapshot view) {
+        final Choice known = choice(view);
+        if (known.partitionCount == 0) {
+            throw noPartitions();
+        }
+        if (known.partitionCount == 1) {
+            return queue(0);
+        }
+        final int number = turn.getAndIncrement() & Integer.MAX_VALUE;
+        final int led = known.withLeader.size();
+        return queue(
+                led == 0 || led == known.partitionCount
+                        ? number % known.partitionCount
+                        : known.withLeader.get(number % led));
+    }
+
+    /**
+     * A given partition.
+     *
+     * @param view what is known
+     * @param partition as the caller gave it
+     * @return its queue
+     * @throws IllegalArgumentException if the topic has no such partition
+     */
+    PartitionQueue explicit(MetadataSnapshot view, int partition) {
+        final int count = choice(view).partitionCount;
+        if (partition < 0 || partition >= count) {
+            throw new IllegalArgumentException("no such partition: topic=" + topic + ", partition=" + partition
+                    + ", partitionCount=" + count + "; the record was not sent");
+        }
+        return queue(partition);
+    }
+
+    private IllegalArgumentException noPartitions() {
+        return new IllegalArgumentException(
+                "topic without partitions: topic=" + topic + ", partitionCount=0; the record was not sent");
+    }
+
+    private Choice choice(MetadataSnapshot view) {
+        final Choice known = choice;
+        return known != null && known.view == view ? known : updateChoice(view);
+    }
+
+    private Choice updateChoice(MetadataSnapshot view) {
+        final TopicDescription description = view.topic(topic);
+        final int count = description == null ? 0 : description.partitions().size();
+        final List<Integer> withLeader = description == null
+                ? List.of()
+                : description.partitions().stream()
+                        .filter(partition -> view.address(partition.leader()) != null)
+                        .map(PartitionDescription::partition)
+                        .toList();
+        final Choice fresh = new Choice(view, count, withLeader);
+        choice = fresh;
+        return fresh;
+    }
+
+    private PartitionQueue queue(int partition) {
+        final AtomicReferenceArray<PartitionQueue> known = queues;
+        if (partition < known.length()) {
+            return known.get(partition);
+        }
+        return grow(partition + 1);
+    }
+
+    /** A lock, since two threads must not make two queues of one partition; taken once per partition. */
+    private synchronized PartitionQueue grow(int count) {
+        final AtomicReferenceArray<PartitionQueue> known = queues;
+        if (count > known.length()) {
+            final AtomicReferenceArray<PartitionQueue> grown = new AtomicReferenceArray<>(count);
+            for (int i = 0; i < count; i++) {
+                grown.set(i, i < known.length() ? known.get(i) : new PartitionQueue(topic, i, pool, deliveryTimeoutNs));
+            }
+            queues = grown;
+        }
+        return queues.get(count - 1);
+    }
+
+    /**
+     * Adds the queues there are to a collection.
+     *
+     * @param all to add to
+     */
+    void addTo(Collection<PartitionQueue> all) {
+        final AtomicReferenceArray<PartitionQueue> known = queues;
+        for (int i = 0; i < known.length(); i++) {
+            all.add(known.get(i));
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.tidemark.client.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.Producer;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.client.internal.FakeCluster.Act;
+import io.tidemark.transport.NettyTransport;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.agrona.concurrent.SystemEpochClock;
+import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** whatever ends the thread of a client, nobody waits for it in vain, and everybody is told why. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class ClientThreadTest {
+    private final FakeCluster cluster = new FakeCluster(1);
+    private final AtomicBoolean isBroken = new AtomicBoolean();
+    private final Client client;
+    private final Producer producer;
+    private final Thread thread;
+
+    ClientThreadTest() {
+        cluster.createTopic("t", 1);
+        client = TidemarkClient.connect(
+                new BrokerAddresses(HostPort.parse(cluster.addresses()), ""),
+                ClientConfig.builder().build(),
+                NettyTransport.factory(),
+                new ClientAgent.Clocks(this::nanoTime, SystemEpochClock.INSTANCE));
+        producer = client.producer();
+        CompletableFuture<Thread> own = new CompletableFuture<>();
+        producer.send("t", 0, null, new byte[1], (position, failure) -> {
+            own.complete(Thread.currentThread());
+            throw new AssertionError("injected: the callback of an application");
+        });
+        thread = own.join();
+    }
+
+    private long nanoTime() {
+        if (Thread.currentThread().getName().equals("tidemark-client") && isBroken.getAndSet(false)) {
+            throw new OutOfMemoryError("injected");
+        }
+        return SystemNanoClock.INSTANCE.nanoTime();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        cluster.close();
+    }
+
+    private void assertEndsWith(String cause, Runnable fault) {
+        cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
+        CompletableFuture<RecordPosition> underWay = producer.send("t", 0, null, new byte[1]);
+        fault.run();
+        ExecutionException thrown = assertThrows(ExecutionException.class, () -> underWay.get(30, TimeUnit.SECONDS));
+        String text = String.valueOf(
+                assertInstanceOf(ClientClosedException.class, thrown.getCause()).getMessage());
+        assertTrue(text.contains(cause) && text.endsWith("close it and connect again"), text);
+        assertThrows(ClientClosedException.class, () -> producer.send("t", 0, null, new byte[1]));
+        assertThrows(ClientClosedException.class, client::producer);
+    }
+
+    @Test
+    void shouldReportAndSurviveAnInterruptOfItsThread() throws InterruptedException {
+        try (CapturedLog log = new CapturedLog(ClientAgent.class)) {
+            thread.interrupt();
+            log.await("interrupted");
+        }
+        assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
+    }
+
+    @Test
+    void shouldEndItsThreadWhenAnInterruptedCallerClosesIt() {
+        Thread.currentThread().interrupt();
+        client.close();
+        assertTrue(Thread.interrupted());
+        assertEquals(Thread.State.TERMINATED, thread.getState());
+    }
+
+    @Test
+    void shouldFailWhatIsInFlightAfterAnError() {
+        assertEndsWith("OutOfMemoryError: injected", () -> isBroken.set(true));
+    }
+
+    @Test
+    void shouldGoOnWhenACallbackThrowsAnError() {
+        assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
+    }
+}

@@ -1,0 +1,157 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.transport.TransportFactory;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+
+/** A client without a thread: the production's agent and what it drives, for somebody to step. Nothing here blocks. */
+public final class SteppedClient {
+    private final ClientAgent agent;
+    private final ClientConfig config;
+    private final NanoClock clock;
+
+    /** An agent that was not started. */
+    public SteppedClient(
+            String bootstrap, ClientConfig config, TransportFactory transports, NanoClock clock, EpochClock epoch) {
+        this.config = config;
+        this.clock = clock;
+        agent = new ClientAgent(HostPort.parse(bootstrap), config, transports, new ClientAgent.Clocks(clock, epoch));
+    }
+
+    /** The agent to step. */
+    public Agent agent() {
+        return agent;
+    }
+
+    /** What the agent's runner does when there was nothing to do. */
+    public void park() {
+        agent.idle(0);
+    }
+
+    /** Asks for a topic; ends with whether it is there, or with why that is not known. */
+    public CompletableFuture<Boolean> createTopic(
+            String name, int partitions, int replicationFactor, int minIsr, boolean fsynced) {
+        NewTopic topic = NewTopic.builder(name)
+                .partitions(partitions)
+                .replicationFactor(replicationFactor)
+                .minIsr(minIsr)
+                .durability(fsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
+                .build();
+        return ask(AdminRequests.createTopic(topic, timeoutMs()), ErrorCode.TOPIC_EXISTS)
+                .thenApply(answer -> true);
+    }
+
+    /** Asks for a topic to be deleted. */
+    public CompletableFuture<AdminReply> deleteTopic(String name) {
+        return ask(AdminRequests.deleteTopic(name, Optional.empty(), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
+    }
+
+    /** Asks for a topic to be deleted, if it has this id. */
+    public CompletableFuture<AdminReply> deleteTopic(String name, UUID topicId) {
+        return ask(AdminRequests.deleteTopic(name, Optional.of(topicId), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
+    }
+
+    /** Asks for more partitions. */
+    public CompletableFuture<AdminReply> addPartitions(String name, int total) {
+        return ask(AdminRequests.addPartitions(name, total, List.of(), timeoutMs()), ErrorCode.NO_CHANGE);
+    }
+
+    /** Asks for another configuration. */
+    public CompletableFuture<AdminReply> alterTopic(String name, Map<String, String> changes) {
+        return ask(AdminRequests.alterTopic(name, changes, timeoutMs()), ErrorCode.NO_CHANGE);
+    }
+
+    /** Asks for other replicas of a partition. */
+    public CompletableFuture<AdminReply> reassign(String name, int partition, List<Integer> brokers) {
+        return partitions(AdminOperation.REASSIGN, new AdminCommand.Target(name, partition, brokers));
+    }
+
+    /** Asks for all moves of a topic to be undone. */
+    public CompletableFuture<AdminReply> cancelReassignments(String name) {
+        return partitions(AdminOperation.CANCEL_REASSIGNMENT, whole(name));
+    }
+
+    /** Asks for the preferred leaders of a topic. */
+    public CompletableFuture<AdminReply> electPreferred(String name) {
+        return partitions(AdminOperation.ELECT_PREFERRED, whole(name));
+    }
+
+    /** Asks for leaders that may lack committed records, where nobody else can lead. */
+    public CompletableFuture<AdminReply> electUnclean(String name) {
+        return partitions(AdminOperation.ELECT_UNCLEAN, whole(name));
+    }
+
+    private static AdminCommand.Target whole(String name) {
+        return new AdminCommand.Target(name, AdminRequests.ALL_PARTITIONS, List.of());
+    }
+
+    private CompletableFuture<AdminReply> partitions(AdminOperation operation, AdminCommand.Target target) {
+        return ask(AdminRequests.partitions(operation, List.of(target), timeoutMs()), ErrorCode.NONE);
+    }
+
+    private int timeoutMs() {
+        return (int) config.requestTimeout().toMillis() / 4 * 3;
+    }
+
+    private CompletableFuture<AdminReply> ask(AdminCommand command, ErrorCode doneBefore) {
+        ClientAgent.Context context = agent.started().join();
+        AdminCall call = new AdminCall(
+                "operation " + command.operation(),
+                command,
+                doneBefore,
+                context.metadata(),
+                clock.nanoTime() + config.requestTimeout().toNanos());
+        agent.execute(() -> context.calls().add(call));
+        return call.result();
+    }
+
+    /** Keeps a topic's leaders known from now on, and asks for them at once. */
+    public void follow(String topic) {
+        Metadata metadata = agent.started().join().metadata();
+        agent.execute(() -> {
+            metadata.add(topic);
+            metadata.refresh();
+        });
+    }
+
+    /** The partitions of a topic, or null as long as the client does not know it. */
+    public @Nullable List<PartitionDescription> partitions(String topic) {
+        TopicDescription known = agent.view().topic(topic);
+        return known == null ? null : known.partitions();
+    }
+
+    /** A producer that is driven by this client. */
+    public Producer producer(ProducerConfig producerConfig) {
+        ClientProducer producer =
+                new ClientProducer(producerConfig, agent.started().join());
+        agent.add(producer);
+        return producer;
+    }
+
+    /** A consumer that is driven by this client. */
+    public Consumer consumer(ConsumerConfig consumerConfig) {
+        ClientConsumer consumer =
+                new ClientConsumer(consumerConfig, agent.started().join());
+        agent.add(consumer);
+        return consumer;
+    }
+}
