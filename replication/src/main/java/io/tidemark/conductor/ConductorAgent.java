@@ -1,6 +1,5 @@
 package io.tidemark.conductor;
 
-import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.conductor.cluster.BrokersWatch;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
@@ -8,9 +7,9 @@ import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.StateReader;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.failure.FailureDetector;
-import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.controller.ControllerContext;
+import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.ControlledShutdown;
@@ -28,6 +27,7 @@ import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.pipeline.IsrOutcome;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
@@ -347,7 +347,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     }
 
     @Override
-    public void proposeIsr(PartitionId id, PartitionState proposed) {
+    public void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
         queue.execute(() -> proposals.propose(id, proposed, nowNs));
     }
 

@@ -2,6 +2,8 @@ package io.tidemark.partition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -245,6 +247,17 @@ final class IsrTracker {
             }
         }
         return null;
+    }
+
+    /** Returns, by broker id, why a proposal removes each follower from the ISR. */
+    Map<Integer, String> shrinkReasons(PartitionState proposal, long nowNs) {
+        Map<Integer, String> reasons = new TreeMap<>();
+        for (ReplicaProgress other : others) {
+            if (stored.isrIncarnation(other.broker()) >= 0 && proposal.isrIncarnation(other.broker()) < 0) {
+                reasons.put(other.broker(), other.shrinkReason(nowNs));
+            }
+        }
+        return reasons;
     }
 
     private void endProposal() {

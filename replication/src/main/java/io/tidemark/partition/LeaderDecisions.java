@@ -1,5 +1,7 @@
 package io.tidemark.partition;
 
+import java.util.Map;
+
 /** Receiver of what a {@link PartitionLeader} decides. Called from within its methods, on the same thread. */
 public interface LeaderDecisions {
     /**
@@ -13,8 +15,9 @@ public interface LeaderDecisions {
      * Asks for a conditional write of the state record. At most one proposal of a leader is outstanding.
      *
      * @param proposed the wanted record; its partition epoch is that of the stored record plus one
+     * @param shrinkReasons by broker id, why each follower is removed, such as "has lagged for 10 s"
      */
-    void proposeIsr(PartitionState proposed);
+    void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons);
 
     /**
      * Tells that records were committed.

@@ -312,7 +312,7 @@ public final class PartitionLeader {
                 ? null
                 : tracker.propose(highWatermark.joinOffset(), highWatermark.logEndOffset(), ownOffset(tracker), nowNs);
         if (proposal != null) {
-            out.proposeIsr(proposal);
+            out.proposeIsr(proposal, tracker.shrinkReasons(proposal, nowNs));
         }
         advance(tracker);
     }

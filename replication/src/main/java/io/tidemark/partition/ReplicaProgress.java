@@ -239,4 +239,21 @@ final class ReplicaProgress {
                 && registeredIncarnation == incarnation
                 && incarnation > suspectUpTo;
     }
+
+    /** Explains why {@link #mustLeave} returned true. Names limits, so that partitions can be grouped by reason. */
+    String shrinkReason(long nowNs) {
+        if (storedIncarnation < Math.max(incarnation, registeredIncarnation)) {
+            return "has a new incarnation";
+        }
+        if (storedIncarnation <= goneUpTo) {
+            return "is no longer registered";
+        }
+        if (storedIncarnation <= suspectUpTo) {
+            return "is down";
+        }
+        long maxMs = lag.maxNs() / 1_000_000;
+        return nowNs - caughtUpNs > lag.maxNs()
+                ? "has lagged for " + (maxMs % 1000 == 0 ? maxMs / 1000 + " s" : maxMs + " ms")
+                : "lags by more than " + lag.maxRecords() + " records";
+    }
 }

@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import java.util.Map;
 
 /**
  * What other agents ask of the conductor. Any thread; never blocks: each call leaves a command behind and returns. What
@@ -14,8 +15,9 @@ public interface ConductorProxy {
      *
      * @param id of the partition
      * @param proposed state to write; its partition epoch is one above that of the state it was made from
+     * @param shrinkReasons by broker id, why each follower is removed, such as "has lagged for 10 s"
      */
-    void proposeIsr(PartitionId id, PartitionState proposed);
+    void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons);
 
     /**
      * Hands over a request that the lane does not answer itself. Answered by

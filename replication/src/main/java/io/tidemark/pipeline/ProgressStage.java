@@ -15,6 +15,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Second stage: owns roles, the decisions of leaders and followers, and with them the high watermarks. Takes fetches
@@ -459,8 +460,8 @@ final class ProgressStage {
         }
 
         @Override
-        public void proposeIsr(PartitionState proposed) {
-            context.conductor().proposeIsr(partition.id, proposed);
+        public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
+            context.conductor().proposeIsr(partition.id, proposed, shrinkReasons);
         }
 
         @Override

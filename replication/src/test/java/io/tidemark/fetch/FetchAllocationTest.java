@@ -26,6 +26,7 @@ import io.tidemark.wire.sbe.FetchRequestEncoder;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -244,7 +245,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     }
 
     @Override
-    public void proposeIsr(PartitionState proposed) {
+    public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
         throw new AssertionError("nobody lags: " + proposed);
     }
 

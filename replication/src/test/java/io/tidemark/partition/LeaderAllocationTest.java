@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,7 @@ class LeaderAllocationTest {
                     }
 
                     @Override
-                    public void proposeIsr(PartitionState proposed) {
+                    public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
                         throw new AssertionError("nobody lags: " + proposed);
                     }
 

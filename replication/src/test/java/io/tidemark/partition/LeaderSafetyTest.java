@@ -160,7 +160,7 @@ class LeaderSafetyTest {
         }
 
         @Override
-        public void proposeIsr(PartitionState proposed) {
+        public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
             assertEquals(leader.state().partitionEpoch() + 1, proposed.partitionEpoch());
             assertFalse(
                     sent.stream().anyMatch(other -> other.partitionEpoch() == proposed.partitionEpoch()),

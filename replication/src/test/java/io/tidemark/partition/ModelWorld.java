@@ -119,7 +119,7 @@ final class ModelWorld {
         }
 
         @Override
-        public void proposeIsr(PartitionState proposed) {
+        public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
             write = new Write(self(), Objects.requireNonNull(applied), proposed);
         }
 

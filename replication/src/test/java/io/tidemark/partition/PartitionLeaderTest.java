@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -403,7 +404,7 @@ class PartitionLeaderTest {
                     }
 
                     @Override
-                    public void proposeIsr(PartitionState proposed) {
+                    public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
                         throw new AssertionError("no change is wanted: " + proposed);
                     }
 

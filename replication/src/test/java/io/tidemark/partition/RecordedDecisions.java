@@ -2,11 +2,13 @@ package io.tidemark.partition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** Remembers what a leader decided. */
 final class RecordedDecisions implements LeaderDecisions {
     final List<PartitionState> proposals = new ArrayList<>();
     final List<Long> highWatermarks = new ArrayList<>();
+    Map<Integer, String> shrinkReasons = Map.of();
     boolean isFrozen;
 
     @Override
@@ -15,8 +17,9 @@ final class RecordedDecisions implements LeaderDecisions {
     }
 
     @Override
-    public void proposeIsr(PartitionState proposed) {
+    public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
         proposals.add(proposed);
+        this.shrinkReasons = shrinkReasons;
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.tidemark.partition.PartitionState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Remembers what the lane asks for. */
@@ -25,7 +26,7 @@ final class FakeConductor implements ConductorProxy {
     Throwable throwOnPropose;
 
     @Override
-    public void proposeIsr(PartitionId id, PartitionState proposed) {
+    public void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
         Throwable cause = throwOnPropose;
         if (cause instanceof Error error) {
             throw error;
