@@ -1,16 +1,16 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The log of the command line, on standard error: WARN for one-shot commands, INFO for a broker. -->
+<!-- The command line logs to standard error: WARN for one-shot commands, INFO for a broker. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} [%thread] %msg%n%ex{full}</pattern>
+      <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} [%thread] %msg%n%ex{full}</pattern>
     </encoder>
   </appender>
-  <!-- ZooKeeper's client and server tell much at INFO that our own log lines say better. -->
+  <!-- ZooKeeper's client and server are verbose, and Tidemark logs the relevant events itself. -->
   <logger name="org.apache.zookeeper" level="ERROR"/>
-  <!-- ... and its socket shows the stack of each handshake that fails, whose reason is in our failure. -->
+  <!-- Logs a stack trace for each failed handshake; Tidemark's error already has the reason. -->
   <logger name="org.apache.zookeeper.ClientCnxnSocketNetty" level="OFF"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc.netty.shaded" level="WARN"/>

@@ -2,6 +2,7 @@ package io.tidemark.tools;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.ParentWatch;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Spec;
         })
 class BrokerCommand implements Callable<Integer> {
     /** How the line begins that says that the broker serves. */
-    static final String READY = "ready broker=";
+    private static final String READY = "ready broker=";
 
     private static final Duration GRACE = Duration.ofSeconds(30);
 

@@ -1,6 +1,18 @@
 package io.tidemark.tools;
 
+import io.tidemark.tools.admin.ClusterCommand;
+import io.tidemark.tools.admin.TopicCommand;
+import io.tidemark.tools.check.CoordinationCommand;
+import io.tidemark.tools.cli.Errors;
+import io.tidemark.tools.cli.VersionText;
+import io.tidemark.tools.console.ConsumeCommand;
+import io.tidemark.tools.console.ProduceCommand;
+import io.tidemark.tools.demo.DemoCommand;
+import io.tidemark.tools.demo.DrillCommand;
+import io.tidemark.tools.demo.ZooKeeperCommand;
+import io.tidemark.tools.log.LogCommand;
 import io.tidemark.tools.metadata.MetadataCommand;
+import io.tidemark.tools.perf.PerfCommand;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -67,35 +79,17 @@ public final class Tidemark implements Runnable {
         Tidemark root = new Tidemark();
         CommandLine line = new CommandLine(root)
                 .addSubcommand(new BrokerCommand(terminal))
-                .addSubcommand(new CommandLine(new TopicCommand())
-                        .addSubcommand(new TopicCreateCommand(terminal))
-                        .addSubcommand(new TopicListCommand(terminal))
-                        .addSubcommand(new TopicDescribeCommand(terminal))
-                        .addSubcommand(new TopicAddPartitionsCommand(terminal))
-                        .addSubcommand(new TopicAlterCommand(terminal))
-                        .addSubcommand(new TopicDeleteCommand(terminal))
-                        .addSubcommand(new CommandLine(new ReassignCommand())
-                                .addSubcommand(new ReassignPlanCommand(terminal))
-                                .addSubcommand(new ReassignStartCommand(terminal))
-                                .addSubcommand(new ReassignStatusCommand(terminal))
-                                .addSubcommand(new ReassignCancelCommand(terminal)))
-                        .addSubcommand(new TopicElectPreferredCommand(terminal))
-                        .addSubcommand(new TopicElectUncleanCommand(terminal)))
-                .addSubcommand(
-                        new CommandLine(new ClusterCommand()).addSubcommand(new ClusterDescribeCommand(terminal)))
+                .addSubcommand(TopicCommand.create(terminal))
+                .addSubcommand(ClusterCommand.create(terminal))
                 .addSubcommand(new ProduceCommand(terminal))
                 .addSubcommand(new ConsumeCommand(terminal))
-                .addSubcommand(new CommandLine(new LogCommand())
-                        .addSubcommand(new LogDumpCommand(terminal))
-                        .addSubcommand(new LogVerifyCommand(terminal))
-                        .addSubcommand(new LogRecoverCommand(terminal)))
-                .addSubcommand(new CommandLine(new CoordinationCommand())
-                        .addSubcommand(new CoordinationCheckCommand(terminal)))
+                .addSubcommand(LogCommand.create(terminal))
+                .addSubcommand(CoordinationCommand.create(terminal))
                 .addSubcommand(MetadataCommand.create(terminal))
                 .addSubcommand(new PerfCommand(terminal))
-                .addSubcommand(new DemoCommand(terminal))
+                .addSubcommand(new DemoCommand(terminal, Tidemark.class))
                 .addSubcommand(new DemoHostCommand(terminal))
-                .addSubcommand(new DrillCommand(terminal))
+                .addSubcommand(new DrillCommand(terminal, Tidemark.class))
                 .addSubcommand(new SimulateCommand(terminal))
                 .addSubcommand(new ZooKeeperCommand(terminal));
         line.setCaseInsensitiveEnumValuesAllowed(true);

@@ -1,9 +1,9 @@
 /**
- * The {@code tidemark} command line, one class per command; {@link io.tidemark.tools.Tidemark} is its entry. Not for
- * users of the library.
+ * The {@code tidemark} command line; {@link io.tidemark.tools.Tidemark} is the entry point. Commands print results to
+ * standard output and one line per error to standard error. They return an exit code and never exit the process: 0 for
+ * success, 1 for failure, 2 for a usage error.
  *
- * <p>Commands write results to the {@link io.tidemark.tools.system.Terminal}'s output and one line per error to its
- * error stream. They never end the process themselves; the exit code is 0, 1 for a failure, 2 for wrong usage.
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.tools;

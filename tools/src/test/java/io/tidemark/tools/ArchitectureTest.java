@@ -2,6 +2,7 @@ package io.tidemark.tools;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -11,15 +12,19 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.util.Random;
 
-/** What the command line may know and call. There is no list of exceptions. */
+/** Dependency rules of the command line. */
 @AnalyzeClasses(packages = "io.tidemark.tools", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     private static final String SYSTEM = "io.tidemark.tools.system";
     private static final String VERIFY = "io.tidemark.tools.verify";
 
-    // The second opinion about a folder shares nothing with the broker but the format.
     @ArchTest
-    static final ArchRule VERIFY_KNOWS_ONLY_THE_JDK = classes()
+    static final ArchRule NO_PACKAGE_CYCLES =
+            slices().matching("io.tidemark.(**)").should().beFreeOfCycles();
+
+    // The verifier shares only the file format with the broker.
+    @ArchTest
+    static final ArchRule VERIFY_USES_ONLY_THE_JDK = classes()
             .that()
             .resideInAPackage(VERIFY)
             .should()
@@ -27,15 +32,14 @@ final class ArchitectureTest {
             .resideInAnyPackage("java..", "org.jspecify..", VERIFY);
 
     @ArchTest
-    static final ArchRule SYSTEM_KNOWS_ONLY_THE_JDK = classes()
+    static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
             .that()
             .resideInAPackage(SYSTEM)
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage("java..", "org.jspecify..", SYSTEM);
 
-    // The inside of the log engine, the lane and the wire are the broker's business; tools use what users use, and the
-    // metadata.
+    // Tools use the public API and the metadata classes, not broker internals.
     @ArchTest
     static final ArchRule TOOLS_USE_PUBLIC_PACKAGES = noClasses()
             .should()
@@ -50,7 +54,7 @@ final class ArchitectureTest {
                     "io.netty..");
 
     @ArchTest
-    static final ArchRule CLOCKS_AND_THREADS_ARE_THE_SYSTEM_S = noClasses()
+    static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()
             .that()
             .resideOutsideOfPackage(SYSTEM)
             .should()
@@ -72,7 +76,7 @@ final class ArchitectureTest {
             .areAssignableTo(Runtime.class);
 
     @ArchTest
-    static final ArchRule NOBODY_SLEEPS_OR_DRAWS_UNSEEDED = noClasses()
+    static final ArchRule NO_SLEEP_OR_UNSEEDED_RANDOM = noClasses()
             .should()
             .callMethod(Thread.class, "sleep", long.class)
             .orShould()
@@ -81,7 +85,7 @@ final class ArchitectureTest {
             .callConstructor(Random.class);
 
     @ArchTest
-    static final ArchRule FILES_ARE_THE_SYSTEM_S_AND_VERIFY_S = noClasses()
+    static final ArchRule ONLY_SYSTEM_AND_VERIFY_USE_FILES = noClasses()
             .that()
             .resideOutsideOfPackages(SYSTEM, VERIFY)
             .should()
@@ -92,7 +96,7 @@ final class ArchitectureTest {
             .areAssignableTo(FileChannel.class);
 
     @ArchTest
-    static final ArchRule ONLY_MAIN_ENDS_THE_PROCESS = noClasses()
+    static final ArchRule ONLY_MAIN_EXITS_THE_PROCESS = noClasses()
             .that()
             .areNotAssignableTo(Tidemark.class)
             .should()

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Tries all that brokers need of a coordination service, and prints a verdict for each. Not thread-safe.
  */
-public final class ServiceCheck {
+final class ServiceCheck {
     private static final int SAMPLES = 50;
     private static final Duration TTL = Duration.ofSeconds(2);
     private static final String SKIPPED = "skipped";
@@ -65,7 +65,7 @@ public final class ServiceCheck {
      * @param timeout how long to wait for what must come, such as a notification
      * @param out receives a line for each step
      */
-    public ServiceCheck(Coordination client, String runId, Duration timeout, PrintStream out) {
+    ServiceCheck(Coordination client, String runId, Duration timeout, PrintStream out) {
         this.client = client;
         this.top = Key.of("/tidemark-check-" + runId);
         this.timeout = timeout;
@@ -77,7 +77,7 @@ public final class ServiceCheck {
      *
      * @return how many steps failed; 0 if the service serves
      */
-    public int run() {
+    int run() {
         step("connect", this::connect);
         if (isReachable) {
             step("permissions", this::permissions);

@@ -1,7 +1,8 @@
 /**
- * The self-test of a coordination service, on the calling thread; entry class {@link
- * io.tidemark.tools.check.ServiceCheck}. Uses what users of the interface use, writes below one fresh key only, and
- * removes it.
+ * The {@code coordination check} command. It uses only the public coordination API and writes under a single new key,
+ * which it removes afterwards.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.tools.check;

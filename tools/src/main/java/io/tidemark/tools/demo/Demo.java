@@ -3,6 +3,7 @@ package io.tidemark.tools.demo;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Ports;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
 import java.net.URI;
@@ -15,8 +16,9 @@ import java.util.random.RandomGenerator;
  * One run of the demo, on the calling thread: start, send, kill, recover, read back, compare. Whatever happens, no
  * process and no folder is left, unless the folders are to be kept.
  */
-public final class Demo {
+final class Demo {
     private final DemoOptions options;
+    private final Class<?> mainClass;
     private final Terminal terminal;
     private final Narrator narrator;
     private final RandomGenerator random;
@@ -29,7 +31,8 @@ public final class Demo {
      * @param terminal where to tell
      * @param random chooses the id of the run and ports
      */
-    public Demo(DemoOptions options, Terminal terminal, RandomGenerator random) {
+    Demo(DemoOptions options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
+        this.mainClass = mainClass;
         this.options = options;
         this.terminal = terminal;
         this.narrator = new Narrator(terminal);
@@ -43,7 +46,7 @@ public final class Demo {
      * @return true if all is right
      * @throws CommandFailure if a step could not be done
      */
-    public boolean run() {
+    boolean run() {
         DemoInput input = DemoInput.read(runId, options.input(), options.recordSize());
         RunDirectory directory = options.keep().isPresent()
                 ? RunDirectory.kept(options.keep().get().toAbsolutePath())
@@ -83,13 +86,14 @@ public final class Demo {
             return new LocalCluster(directory, options.brokers(), random, narrator);
         }
         CoordinationPlace place = switch (options.coordination()) {
-            case "zk" -> new ManagedZooKeeper(directory, narrator);
+            case "zk" -> new ManagedZooKeeper(directory, narrator, mainClass);
             case "etcd" -> new ManagedEtcd(directory, random, narrator);
             default -> new UserCoordination(URI.create(options.coordination()), options.security(), runId);
         };
         List<String> subcommand =
                 options.embedded() ? EmbeddedWorkload.subcommand(directory, runId, options) : List.of("broker");
-        return new ProcessCluster(directory, options.brokers(), place, random, narrator, subcommand);
+        return new ProcessCluster(
+                directory, Ports.forBrokers(options.brokers(), random), place, narrator, subcommand, mainClass);
     }
 
     private DemoResult run(Cluster cluster, DemoInput input, RunDirectory directory) {

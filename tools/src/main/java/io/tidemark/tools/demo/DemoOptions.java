@@ -22,7 +22,7 @@ import java.util.Set;
  * @param json where the result is written too, or empty
  * @param embedded whether each broker's process produces records through {@code Broker.client()}
  */
-public record DemoOptions(
+record DemoOptions(
         int brokers,
         String coordination,
         Map<String, String> security,
@@ -34,7 +34,7 @@ public record DemoOptions(
         Optional<Path> json,
         boolean embedded) {
     /** Records that must be in flight at the kill. */
-    public static final int IN_FLIGHT_MIN = 1_000;
+    static final int IN_FLIGHT_MIN = 1_000;
 
     /** Records of a run at most: what is known of each is kept in memory. */
     static final int RECORDS_MAX = 50_000_000;
@@ -52,7 +52,7 @@ public record DemoOptions(
      *
      * @return one sentence for each problem
      */
-    public List<String> problems() {
+    List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (brokers < 1 || brokers > BROKERS_MAX) {
             problems.add("--brokers must lie between 1 and " + BROKERS_MAX + ": brokers=" + brokers);

@@ -5,6 +5,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Ports;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import java.util.random.RandomGenerator;
  * until the coordination service shows another leader of each. Every second victim is the controller too. Sessions live
  * so long that what happens in time happens because the others found the process dead.
  */
-public final class FailoverDrill {
+final class FailoverDrill {
     private static final String TOPIC = "drill";
     private static final Duration WAIT = Duration.ofMinutes(3);
     /** Rest before each kill: a process that has just started compiles its code, which costs its neighbours time. */
@@ -35,6 +36,7 @@ public final class FailoverDrill {
             "2 reads and 2 writes for each partition and " + WATCHES_MAX + " watches for each kill";
 
     private final Options options;
+    private final Class<?> mainClass;
     private final Terminal terminal;
     private final Narrator narrator;
     private final RandomGenerator random;
@@ -48,7 +50,7 @@ public final class FailoverDrill {
      * @param sessionTtl time to live of the brokers' sessions
      * @param limit what 95 of 100 kills may take at most
      */
-    public record Options(boolean isEtcd, int partitions, int kills, Duration sessionTtl, Duration limit) {}
+    record Options(boolean isEtcd, int partitions, int kills, Duration sessionTtl, Duration limit) {}
 
     /** One kill. */
     private record Sample(boolean isController, int partitions, long lastNs, CoordinationCost cost) {}
@@ -60,7 +62,8 @@ public final class FailoverDrill {
      * @param terminal where to tell
      * @param random chooses ports
      */
-    public FailoverDrill(Options options, Terminal terminal, RandomGenerator random) {
+    FailoverDrill(Options options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
+        this.mainClass = mainClass;
         this.options = options;
         this.terminal = terminal;
         this.narrator = new Narrator(terminal);
@@ -73,24 +76,24 @@ public final class FailoverDrill {
      * @return true if 95 of 100 kills took no longer than the limit
      * @throws CommandFailure if a step could not be done
      */
-    public boolean run() {
+    boolean run() {
         RunDirectory directory = RunDirectory.temporary();
         CoordinationPlace place = options.isEtcd()
                 ? new ManagedEtcd(directory.path(), random, narrator)
-                : new ManagedZooKeeper(directory.path(), narrator);
+                : new ManagedZooKeeper(directory.path(), narrator, mainClass);
         long ttlMs = options.sessionTtl().toMillis();
         ProcessCluster cluster = new ProcessCluster(
                 directory.path(),
-                3,
+                Ports.forBrokers(3, random),
                 place,
-                random,
                 narrator,
                 List.of(
                         "broker",
                         "--set",
                         "session.ttl.ms=" + ttlMs,
                         "--set",
-                        "replica.lag.max.ms=" + Math.max(ttlMs, 10_000)));
+                        "replica.lag.max.ms=" + Math.max(ttlMs, 10_000)),
+                mainClass);
         AtomicBoolean isCleaned = new AtomicBoolean();
         Shutdown hook = Shutdown.onSignal(() -> {
             narrator.fallSilent();

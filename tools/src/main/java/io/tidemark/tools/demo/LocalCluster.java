@@ -13,12 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Brokers inside this process, around one coordination store in memory. A kill is {@link Broker#abort}, behind a client
@@ -28,7 +26,7 @@ final class LocalCluster implements Cluster {
     private final Path directory;
     private final Narrator narrator;
     private final LocalStore store = LocalStore.create();
-    private final Map<Integer, Integer> ports = new TreeMap<>();
+    private final Map<Integer, Integer> ports;
     private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
     private final Queue<Coordination> dead = new ConcurrentLinkedQueue<>();
     private volatile boolean isDestroyed;
@@ -47,7 +45,7 @@ final class LocalCluster implements Cluster {
     LocalCluster(Path directory, int count, RandomGenerator random, Narrator narrator) {
         this.directory = directory;
         this.narrator = narrator;
-        IntStream.rangeClosed(1, count).forEach(broker -> ports.put(broker, Ports.findFree(random)));
+        this.ports = Ports.forBrokers(count, random);
     }
 
     @Override

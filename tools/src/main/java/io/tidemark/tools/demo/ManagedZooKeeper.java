@@ -3,7 +3,6 @@ package io.tidemark.tools.demo;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.Directories;
 import java.net.URI;
@@ -19,6 +18,7 @@ final class ManagedZooKeeper implements CoordinationPlace {
             List.of("-Xms32m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dtidemark.log.level=WARN");
 
     private final Path directory;
+    private final Class<?> mainClass;
     private final Narrator narrator;
     private String uri = "";
 
@@ -28,7 +28,8 @@ final class ManagedZooKeeper implements CoordinationPlace {
      * @param directory the run's folder
      * @param narrator tells what is started
      */
-    ManagedZooKeeper(Path directory, Narrator narrator) {
+    ManagedZooKeeper(Path directory, Narrator narrator, Class<?> mainClass) {
+        this.mainClass = mainClass;
         this.directory = directory;
         this.narrator = narrator;
     }
@@ -40,11 +41,11 @@ final class ManagedZooKeeper implements CoordinationPlace {
         Directories.create(data);
         ChildProcess server = starter.start(new ChildProcess.Command(
                 "zookeeper",
-                Tidemark.class,
+                mainClass,
                 JVM_OPTIONS,
                 List.of("zookeeper", "--data", data.toString()),
                 directory.resolve("logs").resolve("zookeeper.log")));
-        String address = server.awaitLine("ready zookeeper=", START_TIMEOUT);
+        String address = server.awaitLine(ZooKeeperCommand.READY, START_TIMEOUT);
         uri = "zk://" + address + "/tidemark";
         narrator.tell("zookeeper", "%s, pid %d", address, server.pid());
     }

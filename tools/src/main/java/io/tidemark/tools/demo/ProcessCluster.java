@@ -1,23 +1,18 @@
 package io.tidemark.tools.demo;
 
 import io.tidemark.coordination.Coordination;
-import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
-import io.tidemark.tools.system.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** Brokers in processes of their own, which are killed with SIGKILL. */
 final class ProcessCluster implements Cluster {
@@ -30,36 +25,35 @@ final class ProcessCluster implements Cluster {
             List.of("-Xms64m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dtidemark.log.level=INFO");
 
     private final Path directory;
+    private final Class<?> mainClass;
     private final Narrator narrator;
     private final CoordinationPlace place;
     private final List<String> subcommand;
-    private final Map<Integer, Integer> ports = new TreeMap<>();
+    private final Map<Integer, Integer> ports;
     private final Map<Integer, ChildProcess> children = new ConcurrentSkipListMap<>();
     private final List<ChildProcess> all = new ArrayList<>();
     private boolean isDestroyed;
 
     /**
-     * Prepares.
+     * Creates a cluster without starting it.
      *
-     * @param directory where the brokers keep their folders and logs
-     * @param count how many brokers
+     * @param ports the port of each broker, by id
      * @param place the coordination service; closed with the cluster
-     * @param random chooses ports
-     * @param narrator tells what is started
      * @param subcommand {@code broker} or a command that extends it, with any additional options
      */
     ProcessCluster(
             Path directory,
-            int count,
+            Map<Integer, Integer> ports,
             CoordinationPlace place,
-            RandomGenerator random,
             Narrator narrator,
-            List<String> subcommand) {
+            List<String> subcommand,
+            Class<?> mainClass) {
+        this.mainClass = mainClass;
         this.directory = directory;
         this.place = place;
         this.narrator = narrator;
         this.subcommand = List.copyOf(subcommand);
-        IntStream.rangeClosed(1, count).forEach(broker -> ports.put(broker, Ports.findFree(random)));
+        this.ports = ports;
     }
 
     @Override
@@ -109,7 +103,7 @@ final class ProcessCluster implements Cluster {
                 .forEach((name, value) -> arguments.addAll(List.of("--set", "coordination." + name + "=" + value)));
         ChildProcess.Command command = new ChildProcess.Command(
                 "broker " + broker,
-                Tidemark.class,
+                mainClass,
                 JVM_OPTIONS,
                 arguments,
                 directory.resolve("logs").resolve("broker-" + broker + ".log"));

@@ -1,14 +1,10 @@
 /**
- * The demo that checks itself: real brokers under load, one or all of them killed half-way, and every record accounted
- * for afterwards.
+ * The {@code demo} and {@code drill} commands, which kill real brokers and check the outcome. {@code Demo} runs the
+ * steps in order. {@code Cluster} starts and kills brokers, {@code Workload} produces records, and {@code
+ * ClusterWatch} tracks partition state. {@code SendLedger} and {@code ReadLedger} account for every record, and {@code
+ * DemoResult} decides whether the run passed. Child JVMs run the main class that is passed to the commands.
  *
- * <p>{@link io.tidemark.tools.demo.Demo} runs the steps in order on the calling thread. Around it:
- * {@link io.tidemark.tools.demo.Cluster} starts, kills and restarts brokers,
- * {@link io.tidemark.tools.demo.Workload} produces the records, from this process or from host processes,
- * {@link io.tidemark.tools.demo.ClusterWatch} follows the state records in the coordination service,
- * {@link io.tidemark.tools.demo.SendLedger} keeps what was sent and acknowledged,
- * {@link io.tidemark.tools.demo.ReadLedger} judges what was read, and {@link io.tidemark.tools.demo.DemoResult} decides
- * whether all is right.
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.tools.demo;

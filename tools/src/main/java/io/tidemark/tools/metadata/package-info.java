@@ -1,4 +1,8 @@
-/** The {@code tidemark metadata} commands. */
+/**
+ * The {@code metadata} commands.
+ *
+ * <p>Internal: not part of the API.
+ */
 @NullMarked
 package io.tidemark.tools.metadata;
 

@@ -16,7 +16,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** Loads a topic and measures. Owned by the caller's thread; acknowledgements come on the client's thread. */
-public final class ClusterLoad {
+final class ClusterLoad {
     /**
      * What to do.
      *
@@ -26,7 +26,7 @@ public final class ClusterLoad {
      * @param inFlight records under way at most, 1 or more
      * @param acks who must have a record before it counts: ALL or LEADER
      */
-    public record Plan(String topic, Duration duration, int recordBytes, int inFlight, Acks acks) {}
+    record Plan(String topic, Duration duration, int recordBytes, int inFlight, Acks acks) {}
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
     private static final int SIGNIFICANT_DIGITS = 3;
@@ -42,7 +42,7 @@ public final class ClusterLoad {
      * @param client connected to the cluster
      * @param plan what to do
      */
-    public ClusterLoad(Client client, Plan plan) {
+    ClusterLoad(Client client, Plan plan) {
         this.client = client;
         this.plan = plan;
         this.value = new byte[plan.recordBytes()];
@@ -55,7 +55,7 @@ public final class ClusterLoad {
      * @throws TidemarkException if a record was not acknowledged or cannot be read
      * @throws CommandFailure if this thread was interrupted
      */
-    public LoadResult run() {
+    LoadResult run() {
         try (Producer producer =
                 client.producer(ProducerConfig.builder().acks(plan.acks()).build())) {
             Histogram loaded = new ConcurrentHistogram(SIGNIFICANT_DIGITS);

@@ -13,7 +13,7 @@ import org.HdrHistogram.Histogram;
  * @param consumedPerSecond records read in a second
  * @param alone from a send to its acknowledgement while no other record was under way
  */
-public record LoadResult(
+record LoadResult(
         long acknowledged,
         long producedPerSecond,
         Latency loaded,
@@ -28,7 +28,7 @@ public record LoadResult(
      * @param p999Micros 999 of 1000 were faster, in microseconds
      * @param maxMicros the slowest, in microseconds
      */
-    public record Latency(long p50Micros, long p99Micros, long p999Micros, long maxMicros) {
+    record Latency(long p50Micros, long p99Micros, long p999Micros, long maxMicros) {
         /**
          * Takes the percentiles.
          *

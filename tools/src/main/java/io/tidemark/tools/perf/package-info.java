@@ -1,7 +1,7 @@
 /**
- * Measures a running cluster from outside, as a client sees it: {@link io.tidemark.tools.perf.ClusterLoad} produces,
- * reads back and waits for single records, each for a given time, and {@link io.tidemark.tools.perf.LoadResult} says
- * what came of it. Everything runs on the calling thread but the acknowledgements, which come on the client's.
+ * The {@code perf} command, which measures the throughput and latency of a running cluster from a client.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.tools.perf;

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
@@ -34,6 +36,15 @@ public final class Ports {
         }
         throw new CommandFailure("found no free port on the loopback device: from=" + FIRST_PORT + ", to=" + END_PORT
                 + ", attempts=" + ATTEMPTS_MAX);
+    }
+
+    /** Returns a free port for each broker id from 1 to {@code count}, in id order. */
+    public static Map<Integer, Integer> forBrokers(int count, RandomGenerator random) {
+        Map<Integer, Integer> ports = new TreeMap<>();
+        for (int broker = 1; broker <= count; broker++) {
+            ports.put(broker, findFree(random));
+        }
+        return ports;
     }
 
     private static boolean isFree(int port) {

@@ -1,10 +1,9 @@
 /**
- * Reads log folders without the broker's code: plain {@code java.nio} and its own parser of the record batch format,
- * so that what it says about a folder is a second opinion. Only the format is shared (Kafka's message format v2).
+ * Read-only checks of log directories. This package has its own parser for Kafka's record batch format v2 and shares
+ * no code with the broker, so it can detect the broker's bugs. The entry points are {@code DirectoryCheck}, {@code
+ * LogDump} and {@code ReplicaComparison}. No class is thread-safe.
  *
- * <p>Entry classes: {@link io.tidemark.tools.verify.PartitionReader} walks the batches of one partition folder,
- * {@link io.tidemark.tools.verify.ReplicaComparison} compares the folders of several replicas batch by batch. Nothing
- * here is safe for use by several threads, and nothing writes.
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.tools.verify;

@@ -1,0 +1,33 @@
+package io.tidemark.tools.admin;
+
+import io.tidemark.tools.system.Terminal;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code tidemark topic reassign}: the group of the commands that move replicas. */
+@Command(name = "reassign", description = "Moves replicas to other brokers.")
+final class ReassignCommand implements Runnable {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private ReassignCommand() {}
+
+    static CommandLine create(Terminal terminal) {
+        return new CommandLine(new ReassignCommand())
+                .addSubcommand(new ReassignPlanCommand(terminal))
+                .addSubcommand(new ReassignStartCommand(terminal))
+                .addSubcommand(new ReassignStatusCommand(terminal))
+                .addSubcommand(new ReassignCancelCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        if (spec != null) {
+            throw new ParameterException(spec.commandLine(), "a command is missing: plan, start, status or cancel");
+        }
+    }
+}

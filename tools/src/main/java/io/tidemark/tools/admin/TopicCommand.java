@@ -1,0 +1,41 @@
+package io.tidemark.tools.admin;
+
+import io.tidemark.tools.system.Terminal;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code tidemark topic}: the group of the commands on topics. */
+@Command(name = "topic", description = "Creates, lists, describes and changes topics.")
+public final class TopicCommand implements Runnable {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private TopicCommand() {}
+
+    public static CommandLine create(Terminal terminal) {
+        return new CommandLine(new TopicCommand())
+                .addSubcommand(new TopicCreateCommand(terminal))
+                .addSubcommand(new TopicListCommand(terminal))
+                .addSubcommand(new TopicDescribeCommand(terminal))
+                .addSubcommand(new TopicAddPartitionsCommand(terminal))
+                .addSubcommand(new TopicAlterCommand(terminal))
+                .addSubcommand(new TopicDeleteCommand(terminal))
+                .addSubcommand(ReassignCommand.create(terminal))
+                .addSubcommand(new TopicElectPreferredCommand(terminal))
+                .addSubcommand(new TopicElectUncleanCommand(terminal));
+    }
+
+    @Override
+    public void run() {
+        if (spec != null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "a command is missing: create, list, describe, add-partitions, alter, delete, reassign,"
+                            + " elect-preferred or elect-unclean");
+        }
+    }
+}

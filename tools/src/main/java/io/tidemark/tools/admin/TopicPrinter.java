@@ -1,0 +1,135 @@
+package io.tidemark.tools.admin;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.tools.cli.JsonText;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Prints topics as a table or as JSON. Stateless. */
+final class TopicPrinter {
+    private static final String ROW = "%9s  %6s  %6s  %-12s %-12s %-12s %6s%n";
+
+    /** Numbers and truth values are such in JSON too. */
+    private static final Pattern VALUE = Pattern.compile("-?(0|[1-9][0-9]*)|true|false");
+
+    private TopicPrinter() {}
+
+    /**
+     * Prints a table.
+     *
+     * @param out receives it
+     * @param topic the topic
+     */
+    static void table(PrintStream out, TopicDescription topic) {
+        out.println("topic=" + topic.name() + " topicId=" + topic.topicId() + " partitions="
+                + topic.partitions().size()
+                + durability(topic)
+                + (topic.settings().isEmpty() ? "" : " config=" + topic.settings()));
+        out.printf(ROW, "partition", "leader", "epoch", "isr", "elr", "replicas", "minIsr");
+        for (PartitionDescription partition : topic.partitions()) {
+            out.printf(
+                    ROW,
+                    partition.partition(),
+                    partition.leader() < 0 ? "none" : partition.leader(),
+                    partition.leaderEpoch(),
+                    brokers(partition.isr()),
+                    brokers(partition.elr()),
+                    brokers(partition.assignment()),
+                    partition.minIsr());
+        }
+    }
+
+    private static String durability(TopicDescription topic) {
+        return topic.partitions().isEmpty()
+                ? ""
+                : " durability=" + topic.partitions().get(0).durability();
+    }
+
+    /**
+     * Brokers for a column of a table.
+     *
+     * @param brokers ids
+     * @return the ids with commas between them, a dash for none
+     */
+    static String brokers(List<Integer> brokers) {
+        return brokers.isEmpty()
+                ? "-"
+                : String.join(",", brokers.stream().map(String::valueOf).toList());
+    }
+
+    /**
+     * Prints names as a JSON array.
+     *
+     * @param out receives it
+     * @param names the names
+     */
+    static void json(PrintStream out, List<String> names) {
+        JsonText.print(out, json -> {
+            json.writeStartArray();
+            for (String name : names) {
+                json.writeString(name);
+            }
+            json.writeEndArray();
+        });
+    }
+
+    /**
+     * Prints a topic as a JSON object.
+     *
+     * @param out receives it
+     * @param topic the topic
+     */
+    static void json(PrintStream out, TopicDescription topic) {
+        JsonText.print(out, json -> {
+            json.writeStartObject();
+            json.writeStringField("name", topic.name());
+            json.writeStringField("topicId", topic.topicId().toString());
+            json.writeObjectFieldStart("config");
+            for (Map.Entry<String, String> setting : new TreeMap<>(topic.settings()).entrySet()) {
+                json.writeFieldName(setting.getKey());
+                if (VALUE.matcher(setting.getValue()).matches()) {
+                    json.writeRawValue(setting.getValue());
+                } else {
+                    json.writeString(setting.getValue());
+                }
+            }
+            json.writeEndObject();
+            json.writeArrayFieldStart("partitions");
+            for (PartitionDescription partition : topic.partitions()) {
+                json.writeStartObject();
+                writeFields(json, partition);
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        });
+    }
+
+    /**
+     * Writes the fields of a partition into an open JSON object.
+     *
+     * @param json receives them
+     * @param partition the partition
+     * @throws IOException if the generator cannot write
+     */
+    static void writeFields(JsonGenerator json, PartitionDescription partition) throws IOException {
+        json.writeNumberField("partition", partition.partition());
+        json.writeNumberField("leader", partition.leader());
+        json.writeNumberField("leaderIncarnation", partition.leaderIncarnation());
+        json.writeNumberField("leaderEpoch", partition.leaderEpoch());
+        json.writeNumberField("partitionEpoch", partition.partitionEpoch());
+        JsonText.writeBrokers(json, "isr", partition.isr());
+        JsonText.writeBrokers(json, "elr", partition.elr());
+        JsonText.writeBrokers(json, "assignment", partition.assignment());
+        json.writeNumberField("minIsr", partition.minIsr());
+        json.writeStringField("durability", partition.durability().name());
+        JsonText.writeBrokers(json, "adding", partition.adding());
+        JsonText.writeBrokers(json, "removing", partition.removing());
+    }
+}

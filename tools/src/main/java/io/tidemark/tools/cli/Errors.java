@@ -1,0 +1,114 @@
+package io.tidemark.tools.cli;
+
+import io.tidemark.tools.system.Directories;
+import io.tidemark.tools.system.Terminal;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Turns what a command threw into one line for the user and an exit code. */
+public final class Errors implements IExecutionExceptionHandler, IParameterExceptionHandler {
+    private final Terminal terminal;
+    private final BooleanSupplier debug;
+
+    /**
+     * Prepares.
+     *
+     * @param terminal receives the line
+     * @param debug whether to show the stack trace too; asked when it is needed
+     */
+    public Errors(Terminal terminal, BooleanSupplier debug) {
+        this.terminal = terminal;
+        this.debug = debug;
+    }
+
+    /** Says what is wrong with the arguments and where to read more. */
+    @Override
+    public int handleParseException(ParameterException e, String[] args) {
+        String command = e.getCommandLine().getCommandSpec().qualifiedName();
+        report(command + ": " + e.getMessage() + meant(e) + "; see '" + command + " --help'", e);
+        return ExitCode.USAGE;
+    }
+
+    /** What may have been meant by a word that is not known: what differs from it by a letter or two. */
+    private static String meant(ParameterException e) {
+        if (!(e instanceof UnmatchedArgumentException unmatched)
+                || unmatched.getUnmatched().isEmpty()) {
+            return "";
+        }
+        String word = unmatched.getUnmatched().get(0);
+        return unmatched.getSuggestions().stream()
+                .filter(known -> distance(word, known) <= 2)
+                .findFirst()
+                .map(known -> " (did you mean '" + known + "'?)")
+                .orElse("");
+    }
+
+    /** How many letters have to be changed, added or left out to make one word of the other. */
+    private static int distance(String from, String to) {
+        int[] row = new int[to.length() + 1];
+        Arrays.setAll(row, i -> i);
+        for (int i = 1; i <= from.length(); i++) {
+            int diagonal = row[0];
+            row[0] = i;
+            for (int j = 1; j <= to.length(); j++) {
+                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
+                diagonal = row[j];
+                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
+            }
+        }
+        return row[to.length()];
+    }
+
+    /** Says what failed. */
+    @Override
+    public int handleExecutionException(Exception e, CommandLine line, ParseResult parsed) {
+        report(line.getCommandSpec().qualifiedName() + ": " + describe(e), e);
+        return ExitCode.SOFTWARE;
+    }
+
+    private void report(String text, Exception e) {
+        terminal.out().flush();
+        terminal.err().println(text);
+        for (Throwable suppressed : e.getSuppressed()) {
+            terminal.err().println("also: " + describe(suppressed));
+        }
+        if (debug.getAsBoolean()) {
+            e.printStackTrace(terminal.err());
+        }
+    }
+
+    /**
+     * The text of a failure, without the wrappers of futures.
+     *
+     * @param failure what was thrown
+     * @return one line, or several where the message brings evidence
+     */
+    static String describe(Throwable failure) {
+        Throwable e = failure;
+        while ((e instanceof CompletionException || e instanceof ExecutionException) && e.getCause() != null) {
+            e = e.getCause();
+        }
+        if (e instanceof IOException io) {
+            String text = Directories.describe(io);
+            return io instanceof java.nio.file.FileSystemException file && file.getFile() != null
+                    ? text + ": path=" + file.getFile()
+                    : text;
+        }
+        String message = e.getMessage();
+        boolean isOurs = e.getClass().getName().startsWith("io.tidemark.") || e instanceof IllegalArgumentException;
+        if (message == null || !isOurs) {
+            return "unexpected error: " + e + "; run again with --debug for the stack trace and report it";
+        }
+        return message;
+    }
+}

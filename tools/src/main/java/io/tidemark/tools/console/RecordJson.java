@@ -1,0 +1,61 @@
+package io.tidemark.tools.console;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.RecordHeader;
+import io.tidemark.tools.cli.JsonText;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** Prints records as JSON, one on a line. */
+final class RecordJson {
+    private RecordJson() {}
+
+    /**
+     * Prints a record.
+     *
+     * @param out receives the line
+     * @param record to be printed
+     */
+    static void print(PrintStream out, ConsumedRecord record) {
+        JsonText.print(out, json -> {
+            json.writeStartObject();
+            json.writeStringField("topic", record.topic());
+            json.writeNumberField("partition", record.partition());
+            json.writeNumberField("offset", record.offset());
+            json.writeNumberField("timestamp", record.timestamp());
+            writeBytes(json, "key", record.key());
+            writeBytes(json, "value", record.value());
+            json.writeArrayFieldStart("headers");
+            for (RecordHeader header : record.headers()) {
+                json.writeStartObject();
+                json.writeStringField("key", header.key());
+                writeBytes(json, "value", header.value());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        });
+    }
+
+    private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes) throws IOException {
+        if (bytes == null) {
+            json.writeNullField(name);
+            return;
+        }
+        try {
+            json.writeStringField(
+                    name,
+                    StandardCharsets.UTF_8
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(bytes))
+                            .toString());
+        } catch (CharacterCodingException e) {
+            json.writeBinaryField(name + "Base64", bytes);
+        }
+    }
+}
