@@ -1,6 +1,17 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.LogAppender;
+import io.tidemark.log.core.LogFlusher;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.LogReader;
+import io.tidemark.log.core.LogRetention;
+import io.tidemark.log.core.LogRunner;
+import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.LogTruncation;
+import io.tidemark.log.core.RecordAppender;
+import io.tidemark.log.core.WriterGuard;
 import io.tidemark.log.segment.SegmentWriter;
+import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +50,7 @@ public final class Log implements AutoCloseable {
     private final LogProducers producers;
     private final LogMaintenance maintenance;
     private final RecoveryReport report;
-    private @Nullable StandaloneLogRunner own;
+    private @Nullable LogRunner own;
 
     /**
      * A log whose folder was opened.
@@ -57,10 +68,9 @@ public final class Log implements AutoCloseable {
         truncation = new LogTruncation(state);
         flusher = new LogFlusher(state);
         retention = new LogRetention(state);
-        ownership = new WriterGuard(state.partition, isShared);
+        ownership = new WriterGuard(state.partition(), isShared);
         producers = new LogProducers(state, reader);
-        maintenance = new LogMaintenance(
-                this, state, new LogMaintenance.Parts(appender, flusher, retention, ownership, producers));
+        maintenance = new LogMaintenance(this, state, appender, flusher, retention, ownership);
     }
 
     /**
@@ -95,13 +105,13 @@ public final class Log implements AutoCloseable {
      *
      * @param maintenance that ends with it
      */
-    void own(StandaloneLogRunner maintenance) {
+    void own(LogRunner maintenance) {
         own = maintenance;
     }
 
     /** {@return topic and partition} */
     public TopicPartition partition() {
-        return state.partition;
+        return state.partition();
     }
 
     /** {@return its name, and the offsets that it holds} */
@@ -112,27 +122,27 @@ public final class Log implements AutoCloseable {
 
     /** {@return the settings that it was opened with} */
     public LogConfig config() {
-        return state.config;
+        return state.config();
     }
 
     /** {@return the first offset kept; the end of the log when it is empty} */
     public long logStartOffset() {
-        return state.view.startOffset();
+        return state.view().startOffset();
     }
 
     /** {@return the next offset to be written, the exclusive end of what can be read} */
     public long logEndOffset() {
-        return state.view.endOffset();
+        return state.view().endOffset();
     }
 
     /** {@return the exclusive end of what survives a power failure, at most the log's end} */
     public long flushedOffset() {
-        return state.flushedOffset;
+        return state.flushedOffset();
     }
 
     /** {@return the last epoch that began; {@link #NO_EPOCH} when none did} */
     public int latestEpoch() {
-        return state.epochs.latest();
+        return state.epochs().latest();
     }
 
     /**
@@ -141,7 +151,7 @@ public final class Log implements AutoCloseable {
      * @return bytes of all batches that are kept, those of a first segment included that lie before the log's start
      */
     public long sizeBytes() {
-        return state.view.sizeBytes();
+        return state.view().sizeBytes();
     }
 
     /**
@@ -150,7 +160,7 @@ public final class Log implements AutoCloseable {
      * @return true until the log is closed and opened again
      */
     public boolean isFailed() {
-        return state.failure != null;
+        return state.isFailed();
     }
 
     /**
@@ -179,7 +189,7 @@ public final class Log implements AutoCloseable {
      * @return a count
      */
     public long preallocationStalls() {
-        final SegmentWriter writer = state.writer;
+        final SegmentWriter writer = state.writer();
         return writer == null ? 0 : writer.stalls();
     }
 
@@ -302,7 +312,7 @@ public final class Log implements AutoCloseable {
      *     there is none
      */
     public EpochEnd endOffsetForEpoch(int epoch) {
-        return state.epochs.endOf(epoch, logStartOffset(), logEndOffset());
+        return state.epochs().endOf(epoch, logStartOffset(), logEndOffset());
     }
 
     /**
@@ -375,8 +385,19 @@ public final class Log implements AutoCloseable {
      * Lets another thread become the owner: the next one that calls a method of the owner. The owner itself calls this
      * when it stops; nothing happens when another thread does.
      */
+    public void releaseOwnership() {
+        ownership.releaseOwnership();
+    }
+
+    /**
+     * The former name of {@link #releaseOwnership}.
+     *
+     * @deprecated use {@link #releaseOwnership}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public void giveUp() {
-        ownership.giveUp();
+        releaseOwnership();
     }
 
     /**
@@ -385,7 +406,7 @@ public final class Log implements AutoCloseable {
      * @return true until {@link #doOwnerWork()} or an append did it
      */
     public boolean hasOwnerWork() {
-        return state.rollWanted || state.parkWanted;
+        return state.isRollRequested() || state.isParkRequested();
     }
 
     /**
@@ -535,7 +556,7 @@ public final class Log implements AutoCloseable {
      * @return the number of things done
      */
     public int maintain() {
-        final StandaloneLogRunner alone = own;
+        final LogRunner alone = own;
         return alone == null ? 0 : alone.maintain();
     }
 
@@ -557,25 +578,25 @@ public final class Log implements AutoCloseable {
      */
     @Override
     public void close() {
-        final StandaloneLogRunner alone = own;
+        final LogRunner alone = own;
         if (alone != null) {
             alone.stop();
         }
         final StorageException problem;
         ownership.enterToClose();
         try {
-            synchronized (state.flushLock) {
-                if (state.closed) {
+            synchronized (state.flushLock()) {
+                if (state.isClosed()) {
                     return;
                 }
-                state.closed = true;
+                state.markClosed();
                 problem = maintenance.finish();
             }
         } finally {
             ownership.exitClosed();
         }
-        state.signal.published();
-        state.owner.closed(this);
+        state.signal().published();
+        state.callbacks().closed(this);
         if (alone != null) {
             alone.closeStore();
         }
@@ -592,7 +613,7 @@ public final class Log implements AutoCloseable {
      */
     void abandon() throws IOException {
         maintenance.abandon();
-        state.signal.published();
-        state.owner.closed(this);
+        state.signal().published();
+        state.callbacks().closed(this);
     }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.LogReader;
+import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.SnapshotFiles;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.recovery.ProducerSnapshot;
 import io.tidemark.log.segment.LogView;
@@ -58,16 +61,16 @@ public final class LogProducers {
     }
 
     private long replaySnapshot(ProducerHandler handler) {
-        final long start = state.view.startOffset();
+        final long start = state.view().startOffset();
         // Nobody truncates or deletes while the files are looked at.
-        synchronized (state.flushLock) {
-            final long end = state.view.endOffset();
+        synchronized (state.flushLock()) {
+            final long end = state.view().endOffset();
             files.forgetAbove(end);
             for (final long offset : files.between(start, end)) {
                 final ProducerSnapshot snapshot = files.read(offset);
                 if (snapshot != null && isProven(snapshot, offset)) {
                     snapshot.forEach(handler);
-                    state.snapshotOffset = offset;
+                    state.setSnapshotOffset(offset);
                     return offset;
                 }
             }
@@ -101,7 +104,8 @@ public final class LogProducers {
      * @return false for the first batch of the log
      */
     public boolean isWantedAt(long baseOffset) {
-        return baseOffset == state.view.active().baseOffset() && baseOffset > state.view.startOffset();
+        return baseOffset == state.view().active().baseOffset()
+                && baseOffset > state.view().startOffset();
     }
 
     /**
@@ -112,18 +116,29 @@ public final class LogProducers {
      * @param table tells the handler that it is given of each batch that it remembers, those of one producer in their
      *     order
      */
-    public void leave(long offset, Consumer<ProducerHandler> table) {
-        final LogView view = state.view;
-        if (offset <= view.startOffset() || offset > view.endOffset() || offset == state.snapshotOffset) {
+    public void scheduleSnapshot(long offset, Consumer<ProducerHandler> table) {
+        final LogView view = state.view();
+        if (offset <= view.startOffset() || offset > view.endOffset() || offset == state.snapshotOffset()) {
             // At the log's start nothing could prove it; and what is only gathered yet cannot be read.
             return;
         }
         forBatchBefore(offset, batch -> {
             final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
             table.accept(builder);
-            state.leftSnapshot.set(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
-            state.snapshotOffset = offset;
+            state.setPendingSnapshot(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
+            state.setSnapshotOffset(offset);
         });
+    }
+
+    /**
+     * The former name of {@link #scheduleSnapshot}.
+     *
+     * @deprecated use {@link #scheduleSnapshot}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public void leave(long offset, Consumer<ProducerHandler> table) {
+        scheduleSnapshot(offset, table);
     }
 
     /**
@@ -133,12 +148,12 @@ public final class LogProducers {
      * @throws IOException when it cannot be written
      */
     int write() throws IOException {
-        if (state.leftSnapshot.get() == null) {
+        if (!state.hasPendingSnapshot()) {
             return 0;
         }
-        synchronized (state.flushLock) {
+        synchronized (state.flushLock()) {
             // Taken under the lock: a truncation takes away what it makes wrong.
-            final ProducerSnapshot snapshot = state.leftSnapshot.getAndSet(null);
+            final ProducerSnapshot snapshot = state.takePendingSnapshot();
             if (snapshot == null) {
                 return 0;
             }

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.LogState;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.Segment;
 import java.nio.ByteBuffer;

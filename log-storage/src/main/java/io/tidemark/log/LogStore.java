@@ -1,13 +1,29 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.Internals;
+import io.tidemark.log.core.StoreClock;
+import io.tidemark.log.core.StoreContext;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.recovery.ReplicaMetadataFile;
 import io.tidemark.log.retention.RetentionRules;
-import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.DeferredFileCleanup;
+import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.MappingCache;
+import io.tidemark.log.store.DryRunFileSystem;
+import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.store.LogLoader;
+import io.tidemark.log.store.LogRemoval;
+import io.tidemark.log.store.LogUse;
+import io.tidemark.log.store.OpenLogs;
+import io.tidemark.log.store.OpenWriters;
+import io.tidemark.log.store.StoreLock;
+import io.tidemark.log.store.StoreMaintenance;
+import io.tidemark.log.store.StoreMetadata;
+import io.tidemark.log.store.StoreOwner;
+import io.tidemark.log.store.StoreRecovery;
+import io.tidemark.log.store.StoreRetention;
+import io.tidemark.log.store.StoreScrubber;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,6 +55,10 @@ import org.agrona.concurrent.SystemNanoClock;
  * that the next start recovers.
  */
 public final class LogStore implements AutoCloseable {
+    static {
+        Internals.install(new InternalsImpl());
+    }
+
     private final Path directory;
     private final FileSystem fileSystem;
     private final Closeable lock;
@@ -80,19 +100,17 @@ public final class LogStore implements AutoCloseable {
         this.life = new StoreLife(fileSystem, ledger, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config.writersMax());
         this.owner = new StoreOwner(logs, ledger, writers);
-        this.opening = new LogLoader(fileSystem, directories, ledger, cache, new StoreContext(owner, dying, reserve, clock));
+        final StoreContext context = new StoreContext(owner, dying, reserve, clock);
+        this.opening = new LogLoader(fileSystem, directories, ledger, cache, context);
         this.removal = new LogRemoval(directories, ledger, dying, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
         this.maintenance = new StoreMaintenance(
-                new StoreMaintenance.Parts(
-                        writers,
-                        reserve,
-                        new StoreRetention(ledger.offsets(), config, clock.nowMs()),
-                        dying,
-                        ledger,
-                        removal,
-                        scrubber),
-                directory);
+                context,
+                writers,
+                new StoreRetention(ledger.offsets(), config, clock.nowMs()),
+                ledger,
+                removal,
+                scrubber);
     }
 
     /**
@@ -162,21 +180,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     private StorageException failed(String what, IOException cause) {
-        return failed(what, directory, cause);
-    }
-
-    /**
-     * The error for a file of the data folder that cannot be read or written.
-     *
-     * @param what could not be done
-     * @param directory the folder
-     * @param cause what was caught
-     * @return to be thrown by the caller; a {@link DiskFullException} when there was no space
-     */
-    static StorageException failed(String what, Path directory, IOException cause) {
-        return cause instanceof NoSpaceException
-                ? new DiskFullException(what + ": folder=" + directory + "; free some space and try again", cause)
-                : new StorageException(what + ": folder=" + directory + "; check the disk", cause);
+        return LogDirectories.failed(what, directory, cause);
     }
 
     UUID newId() {
@@ -451,8 +455,19 @@ public final class LogStore implements AutoCloseable {
      * @throws IllegalStateException when the log is being opened
      * @throws StorageException when the log may come back under its name
      */
-    public boolean setAside(TopicPartition tp, UUID topicId, boolean isReplaced) {
+    public boolean quarantine(TopicPartition tp, UUID topicId, boolean isReplaced) {
         return takeAway(tp, topicId, isReplaced ? LogRemoval.REPLACED : LogRemoval.STRAY);
+    }
+
+    /**
+     * The former name of {@link #quarantine}.
+     *
+     * @deprecated use {@link #quarantine}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public boolean setAside(TopicPartition tp, UUID topicId, boolean isReplaced) {
+        return quarantine(tp, topicId, isReplaced);
     }
 
     private boolean takeAway(TopicPartition tp, UUID topicId, String suffix) {

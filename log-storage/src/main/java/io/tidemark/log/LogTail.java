@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.LogState;
 import io.tidemark.log.segment.LogView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ public final class LogTail implements AutoCloseable {
         this.state = state;
         this.position = fromOffset;
         this.cursor = new RecordCursor();
-        state.signal.opened();
+        state.signal().opened();
     }
 
     /**
@@ -166,26 +167,26 @@ public final class LogTail implements AutoCloseable {
             return true;
         }
         final long timeoutNs = timeout.toNanos();
-        final long startNs = state.clock.nanoTime();
+        final long startNs = state.clock().nanoTime();
         long leftNs = timeoutNs;
-        while (leftNs > 0 && state.signal.await(this::hasChanged, state.clock, leftNs)) {
+        while (leftNs > 0 && state.signal().await(this::hasChanged, state.clock(), leftNs)) {
             if (advance()) {
                 return true;
             }
-            leftNs = timeoutNs - (state.clock.nanoTime() - startNs);
+            leftNs = timeoutNs - (state.clock().nanoTime() - startNs);
         }
         return false;
     }
 
     /** Whether another read may find more than the last one, or tell why there will never be more. */
     private boolean hasChanged() {
-        return state.view.endOffset() != readEnd || isOutdated();
+        return state.view().endOffset() != readEnd || isOutdated();
     }
 
     /** Whether what was read is not, or not surely, a part of the log any more. */
     private boolean isOutdated() {
-        final LogView view = state.view;
-        return state.closed || view.generation() != readGeneration || view.startOffset() > position;
+        final LogView view = state.view();
+        return state.isClosed() || view.generation() != readGeneration || view.startOffset() > position;
     }
 
     /**
@@ -195,7 +196,7 @@ public final class LogTail implements AutoCloseable {
      */
     boolean advance() {
         if (closed) {
-            throw new IllegalStateException("tail is closed: log=" + state.partition + "; open another one");
+            throw new IllegalStateException("tail is closed: log=" + state.partition() + "; open another one");
         }
         if (sliceEnd > 0 && !slice.isOpen() && (isOutdated() || !slice.resume())) {
             startAgain();
@@ -248,7 +249,7 @@ public final class LogTail implements AutoCloseable {
 
     private boolean isAborted() {
         try {
-            return state.transactions.isAborted(log, state.view.generation(), batch);
+            return state.transactions().isAborted(log, state.view().generation(), batch);
         } catch (final RuntimeException e) {
             startAgain();
             throw e;
@@ -263,7 +264,7 @@ public final class LogTail implements AutoCloseable {
         sliceEnd = 0;
         batchAt = 0;
         // Before the read: what comes after it changes one of the two.
-        final LogView view = state.view;
+        final LogView view = state.view();
         readGeneration = view.generation();
         readEnd = view.endOffset();
         if (!log.read(position, READ_BYTES, Long.MAX_VALUE, slice)) {
@@ -281,7 +282,7 @@ public final class LogTail implements AutoCloseable {
             closed = true;
             hasCursor = false;
             slice.close();
-            state.signal.closed();
+            state.signal().closed();
         }
     }
 }

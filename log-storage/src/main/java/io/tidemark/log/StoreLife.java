@@ -1,6 +1,8 @@
 package io.tidemark.log;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.store.StoreMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -27,7 +29,7 @@ public final class StoreLife {
     }
 
     private StorageException failed(String what, IOException cause) {
-        return LogStore.failed(what, directory, cause);
+        return LogDirectories.failed(what, directory, cause);
     }
 
     /**

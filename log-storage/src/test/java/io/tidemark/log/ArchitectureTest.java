@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -61,6 +62,22 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage(
                     "io.tidemark.log", "io.tidemark.log.format", "io.tidemark.log.segment", "io.tidemark.log.recovery");
+
+    /** The API package is exempt: it holds both the entry points and the exceptions that every layer throws. */
+    @ArchTest
+    static final ArchRule NO_PACKAGE_CYCLES =
+            slices().matching("io.tidemark.log.(*)..").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule API_PACKAGE_HOLDS_ONLY_API = classes()
+            .that()
+            .resideInAPackage("io.tidemark.log")
+            .and()
+            .areTopLevelClasses()
+            .and()
+            .haveNameNotMatching(".*(InternalsImpl|package-info)")
+            .should()
+            .bePublic();
 
     @ArchTest
     static final ArchRule SEGMENTS_DO_NOT_KNOW_RECOVERY = noClasses()

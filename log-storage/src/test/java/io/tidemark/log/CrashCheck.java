@@ -68,7 +68,7 @@ final class CrashCheck {
             // The next branch must not meet what was cut.
             TestBatches.append(log, EPOCHS, "after");
             log.truncateTo(log.logEndOffset() - 1);
-            log.giveUp();
+            log.releaseOwnership();
             store.maintain();
             assertEquals(0, store.pendingRemovals(), what);
         } catch (final RuntimeException e) {

@@ -12,6 +12,7 @@ import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.FaultyFileSystem.Call;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
+import io.tidemark.log.store.LogUse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

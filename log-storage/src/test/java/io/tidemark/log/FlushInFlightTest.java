@@ -120,7 +120,7 @@ class FlushInFlightTest {
             TestBatches.append(log, 1, "v" + i + "x".repeat(200));
         }
         final List<String> lines = TestBatches.records(log, 0);
-        log.giveUp();
+        log.releaseOwnership();
         final Thread[] thread = new Thread[1];
         final Throwable[] failure = new Throwable[1];
         meanwhile = () -> thread[0] = start(() -> {
@@ -173,7 +173,7 @@ class FlushInFlightTest {
             for (int i = 0; i < RECORDS; i++) {
                 TestBatches.append(log, 1, "v" + i + "x".repeat(200));
             }
-            log.giveUp();
+            log.releaseOwnership();
             final Thread[] thread = new Thread[1];
             meanwhile = () -> thread[0] = start(() -> run(Other.ROLL, store, log));
             callsLeft = point;

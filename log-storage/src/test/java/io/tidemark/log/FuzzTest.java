@@ -202,7 +202,8 @@ class FuzzTest {
             all = KafkaLogs.lines(log);
             log.deleteRecordsBefore(4);
             kept = KafkaLogs.lines(log);
-            log.producers().leave(log.logEndOffset(), table -> table.onBatch(77, (short) 0, 2, 50, 51, 1000));
+            log.producers()
+                    .scheduleSnapshot(log.logEndOffset(), table -> table.onBatch(77, (short) 0, 2, 50, 51, 1000));
         }
         assertTrue(kept.size() < all.size());
         final Path first = good.resolve("log-0/00000000000000000000.log");

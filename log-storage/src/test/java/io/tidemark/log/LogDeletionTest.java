@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
+import io.tidemark.log.store.LogRemoval;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +77,7 @@ class LogDeletionTest {
             final LogSlice slice = new LogSlice();
             assertTrue(old.read(0, 100, Long.MAX_VALUE, slice));
             final long before = slice.buffer().getLong(slice.index());
-            old.giveUp();
+            old.releaseOwnership();
 
             assertTrue(store.delete(ORDERS, OLD));
 
@@ -95,7 +96,7 @@ class LogDeletionTest {
             assertEquals(0, store.pendingRemovals());
             assertEquals(List.of("orders-0"), directories(disk));
             assertEquals(30, records(log, 0).size());
-            log.giveUp();
+            log.releaseOwnership();
         }
     }
 
@@ -168,8 +169,8 @@ class LogDeletionTest {
     void shouldSetAStrayAsideAndDeleteItByItsTopicIdLater() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             fill(store.openLog(ORDERS, OLD, SMALL), 3);
-            assertTrue(store.setAside(ORDERS, OLD, false));
-            assertFalse(store.setAside(ORDERS, OLD, false));
+            assertTrue(store.quarantine(ORDERS, OLD, false));
+            assertFalse(store.quarantine(ORDERS, OLD, false));
             assertEquals(List.of(), store.existing());
             assertEquals(0, store.deleteStrays(Set.of(NEW)));
             store.maintain();
@@ -185,13 +186,13 @@ class LogDeletionTest {
     void shouldKeepOneOfTheCorruptLogsThatAreFetchedAgain() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             fill(store.openLog(ORDERS, OLD, SMALL), 1);
-            assertTrue(store.setAside(ORDERS, OLD, false));
+            assertTrue(store.quarantine(ORDERS, OLD, false));
             final List<String> kept = new ArrayList<>();
             for (final int records : new int[] {40, 3, 60}) {
                 final Log log = store.openLog(ORDERS, OLD, SMALL);
                 fill(log, records);
                 log.flush();
-                assertTrue(store.setAside(ORDERS, OLD, true));
+                assertTrue(store.quarantine(ORDERS, OLD, true));
                 store.maintain();
                 assertEquals(0, store.pendingRemovals());
                 final List<String> damaged = directories(disk).stream()
@@ -351,7 +352,7 @@ class LogDeletionTest {
                 others.add(store.openLog(new TopicPartition("other", i), NEW, SMALL));
             }
             fill(log, 20);
-            log.giveUp();
+            log.releaseOwnership();
             final Thread flush = new Thread(() -> {
                 try {
                     log.flush();

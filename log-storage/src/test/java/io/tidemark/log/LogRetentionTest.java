@@ -92,7 +92,7 @@ class LogRetentionTest {
             Log log = openLog(store, config);
             final long offset = append(log, 1, "a");
             store.maintain();
-            log.giveUp();
+            log.releaseOwnership();
             time.pass(Duration.ofMinutes(9));
             store.maintain();
             assertEquals(offset, log.logStartOffset());
@@ -408,7 +408,7 @@ class LogRetentionTest {
                 final Log log = store.openLog(new TopicPartition("large", i), TOPIC, large);
                 appendMany(log, 100);
                 assertTrue(log.sizeBytes() > 16_000 && log.sizeBytes() < 20_000, "size=" + log.sizeBytes());
-                log.giveUp();
+                log.releaseOwnership();
                 logs.add(log);
                 store.maintain();
                 time.pass(HOUR);
@@ -443,7 +443,7 @@ class LogRetentionTest {
                     LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build());
             appendMany(log, 100);
             store.maintain();
-            log.giveUp();
+            log.releaseOwnership();
             time.pass(Duration.ofDays(7).minusMillis(1));
             store.maintain();
             assertEquals(0, log.logStartOffset());
@@ -515,7 +515,7 @@ class LogRetentionTest {
                 final Log log = store.openLog(new TopicPartition("busy", i), TOPIC, config);
                 assertFalse(log.recoveryReport().scanned());
                 appendMany(log, 10);
-                log.giveUp();
+                log.releaseOwnership();
             }
             store.maintain();
             time.pass(HOUR);
@@ -561,7 +561,7 @@ class LogRetentionTest {
                     return Long.MAX_VALUE;
                 }));
                 appendMany(logs.get(i), 60);
-                logs.get(i).giveUp();
+                logs.get(i).releaseOwnership();
             }
             final Thread maintenance = new Thread(store::maintain);
             maintenance.start();

@@ -340,12 +340,12 @@ class LogTailTest {
         try (LogStore store = CrashScript.open(directory, stalled.fileSystem())) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, config);
             TestBatches.append(log, 0, "v".repeat(800));
-            log.giveUp();
+            log.releaseOwnership();
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final Thread writer = new Thread(() -> {
                 try {
                     TestBatches.append(log, 0, "late".repeat(200));
-                    log.giveUp();
+                    log.releaseOwnership();
                 } catch (final RuntimeException e) {
                     failure.set(e);
                 }
@@ -532,7 +532,7 @@ class LogTailTest {
             final Runnable append = () -> {
                 try {
                     log.append(bytes("b"));
-                    log.giveUp();
+                    log.releaseOwnership();
                 } catch (final IllegalStateException e) {
                     failure.set(e);
                 }
@@ -541,7 +541,7 @@ class LogTailTest {
             rejected.start();
             rejected.join();
             assertTrue(String.valueOf(failure.get()).contains("owned by another thread"), () -> "" + failure.get());
-            log.giveUp();
+            log.releaseOwnership();
             failure.set(null);
             final Thread next = new Thread(append);
             next.start();

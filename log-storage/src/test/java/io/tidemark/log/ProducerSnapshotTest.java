@@ -115,7 +115,7 @@ class ProducerSnapshotTest {
     private void leave(long offset) {
         final Map<Long, List<String>> known = table;
         log.producers()
-                .leave(
+                .scheduleSnapshot(
                         offset,
                         into -> known.forEach((producerId, batches) -> {
                             for (final String line : batches) {
@@ -325,8 +325,9 @@ class ProducerSnapshotTest {
             theirs.appendAsLeader(idempotent(next), 5);
             assertEquals(end + 1, theirs.logEndOffset(), "Kafka stored a repetition");
             theirs.close();
-            final Path newest =
-                    directory.resolve(PARTITION.toString()).resolve(SegmentFileName.of(end + 1, SegmentFileName.SNAPSHOT));
+            final Path newest = directory
+                    .resolve(PARTITION.toString())
+                    .resolve(SegmentFileName.of(end + 1, SegmentFileName.SNAPSHOT));
             final ProducerSnapshot snapshot = Objects.requireNonNull(
                     ProducerSnapshot.decode(end + 1, ByteBuffer.wrap(Files.readAllBytes(newest))));
             final Map<Long, List<String>> known = new TreeMap<>();

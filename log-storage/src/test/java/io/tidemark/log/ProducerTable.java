@@ -50,7 +50,7 @@ final class ProducerTable implements ProducerHandler {
     /** Leaves the table, which tells of all batches before an offset. */
     void leave(Log log, long offset) {
         log.producers()
-                .leave(
+                .scheduleSnapshot(
                         offset,
                         into -> batches.values()
                                 .forEach(known -> known.forEach(batch -> into.onBatch(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.FaultyFileSystem.Call;
+import io.tidemark.log.store.StandaloneLogRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.store.LogDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -147,7 +147,7 @@ class UnusualDirectoriesTest {
                         for (int i = 0; i < appends; i++) {
                             TestBatches.append(log, 0, "more-" + i + "-" + "w".repeat(300));
                         }
-                        log.giveUp();
+                        log.releaseOwnership();
                         return log.logEndOffset();
                     });
                     for (final Future<Integer> each : found) {
@@ -204,14 +204,19 @@ class UnusualDirectoriesTest {
                     return method.invoke(new SystemFileSystem(), given);
                 });
         try (LogStore store = LogStore.open(
-                directory, LogStoreConfig.defaults(), ignoringCase, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
+                directory,
+                LogStoreConfig.defaults(),
+                ignoringCase,
+                SystemEpochClock.INSTANCE,
+                SystemNanoClock.INSTANCE)) {
             final Log log = store.openLog(new TopicPartition("Orders", 0), new UUID(1, 1), LogConfig.defaults());
             TestBatches.append(log, 1, "a");
             final StorageException rejected = assertThrows(
                     StorageException.class,
                     () -> store.openLog(new TopicPartition("orders", 0), new UUID(2, 2), LogConfig.defaults()));
             assertTrue(
-                    String.valueOf(rejected.getMessage()).contains("whose name differs in case"), rejected.getMessage());
+                    String.valueOf(rejected.getMessage()).contains("whose name differs in case"),
+                    rejected.getMessage());
             TestBatches.append(log, 1, "b");
             assertEquals(List.of("0@1=a", "1@1=b"), TestBatches.records(log, 0));
         }

@@ -299,7 +299,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     public CompletionStage<Boolean> setAside(TopicPartition topicPartition, UUID topicId, boolean isReplaced) {
         return run(() -> {
             gauges.remove(topicPartition);
-            return store.setAside(topicPartition, topicId, isReplaced);
+            return store.quarantine(topicPartition, topicId, isReplaced);
         });
     }
 

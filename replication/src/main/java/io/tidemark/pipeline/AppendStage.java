@@ -315,7 +315,7 @@ final class AppendStage {
 
     private static void leaveSnapshotOf(LanePartition partition, long offset) {
         ProducerTable producers = partition.handle.producers();
-        partition.log.producers().leave(offset, into -> producers.forEach(into::onBatch));
+        partition.log.producers().scheduleSnapshot(offset, into -> producers.forEach(into::onBatch));
     }
 
     /** Leaves the producer tables to the next start; the logs are closed after this, and nothing more is appended. */

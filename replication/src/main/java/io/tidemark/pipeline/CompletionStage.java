@@ -284,7 +284,7 @@ final class CompletionStage {
         if (partition != null) {
             // These batches were appended; UNKNOWN_TOPIC would tell the producer that they were not.
             failPending(partition, ErrorCode.NOT_LEADER);
-            partition.log.giveUp();
+            partition.log.releaseOwnership();
         }
         if (event.released != null) {
             event.released.run();

@@ -73,7 +73,7 @@ public class PublishOrder {
             long end = log.append(VALUE) + 1;
             gauge.publish(PartitionRole.LEADER, 0, end, end);
         }
-        log.giveUp();
+        log.releaseOwnership();
     }
 
     /** Looks at what is published last first, until all is there. */
@@ -115,7 +115,7 @@ public class PublishOrder {
     public void leave() {
         if (log.logEndOffset() >= RECORDS_MAX) {
             log.truncateFullyAndStartAt(0);
-            log.giveUp();
+            log.releaseOwnership();
         }
         IDLE.add(log);
     }

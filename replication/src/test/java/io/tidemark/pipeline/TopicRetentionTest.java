@@ -70,7 +70,7 @@ class TopicRetentionTest {
     }
 
     private void pass(MaintenanceAgent agent, Log log, Duration time) {
-        log.giveUp();
+        log.releaseOwnership();
         agent.doWork();
         nowNs.addAndGet(time.toNanos());
         agent.doWork();

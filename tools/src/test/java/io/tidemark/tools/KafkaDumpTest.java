@@ -39,7 +39,8 @@ class KafkaDumpTest {
         }
         // As a broker leaves what it knows of the producer.
         long end = log.logEndOffset();
-        log.producers().leave(end, into -> into.onBatch(7, (short) 1, 297, end - 3, end, 1_700_000_000_000L));
+        log.producers()
+                .scheduleSnapshot(end, into -> into.onBatch(7, (short) 1, 297, end - 3, end, 1_700_000_000_000L));
     }
 
     // Truncated within batches, of the last segment and of one before; then records are deleted up to the middle of a

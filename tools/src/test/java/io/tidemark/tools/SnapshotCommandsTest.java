@@ -40,7 +40,7 @@ class SnapshotCommandsTest {
                 log.append(builder.buffer(), 0, builder.build(77, (short) 1, 2 * i), 5);
             }
             log.producers()
-                    .leave(
+                    .scheduleSnapshot(
                             2 * BATCHES,
                             into -> log.forEachBatch(
                                     0,

@@ -1,0 +1,195 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.recovery.LeaderEpochs;
+import io.tidemark.log.recovery.TruncationMarker;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.segment.SegmentWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the end off a log without storing into old bytes, which a reader or a socket may still be looking at. The
+ * steps, each durable before the next: lower the recovery point; take the later segments out of the log, last one
+ * first; mark where the segment ends that is cut in the middle; begin a new segment there. A crash in between leaves a
+ * prefix of the old log. Then the new view is published, and the files are deleted or cut when their last lease closes.
+ * Owned by the log's owner thread, under the flush lock.
+ */
+public final class LogTruncation {
+    private final LogState state;
+    private final SegmentRemoval removal;
+    private final SnapshotFiles snapshots;
+
+    /**
+     * The truncation of a log.
+     *
+     * @param state of the log
+     */
+    public LogTruncation(LogState state) {
+        this.state = state;
+        removal = new SegmentRemoval(state);
+        snapshots = new SnapshotFiles(state);
+    }
+
+    /**
+     * Removes all batches that hold an offset at or above the one given.
+     *
+     * @param offset new end, unless it lies within a batch
+     * @return the new end
+     */
+    public long truncateTo(long offset) {
+        synchronized (state.flushLock()) {
+            state.requireWritable();
+            final LogView view = state.view();
+            final long end = view.endOffset();
+            if (offset >= end) {
+                return end;
+            }
+            if (offset < view.startOffset()) {
+                return restartAt(offset);
+            }
+            try {
+                final int number = view.floor(offset);
+                final Segment segment = view.segment(number);
+                final int size = segment.size();
+                final long[] newEnd = {offset};
+                final int position = size == 0 ? 0 : positionOf(segment, offset, newEnd);
+                if (newEnd[0] < view.startOffset()) {
+                    // The log begins within the batch that goes: what was deleted does not come back.
+                    return restartAt(view.startOffset());
+                }
+                // A segment of which nothing stays goes too, even an empty one: its name is needed.
+                final int kept = position == 0 ? number : number + 1;
+                return cutAt(view, kept, position, newEnd[0]);
+            } catch (final IOException e) {
+                throw state.fail("log cannot be truncated", e);
+            } catch (final InternalError e) {
+                throw state.fail("mapped memory cannot be accessed", e);
+            }
+        }
+    }
+
+    private static int positionOf(Segment segment, long offset, long[] newEnd) throws IOException {
+        final MappedFile mapping = segment.acquire();
+        if (mapping == null) {
+            throw new IOException("segment is out of use: file=" + segment.path());
+        }
+        try {
+            final int size = segment.size();
+            final int position = segment.positionOf(mapping.buffer(), offset, size);
+            if (position < size) {
+                newEnd[0] = Math.min(offset, BatchDescriptor.baseOffset(mapping.buffer(), position));
+            }
+            return position;
+        } finally {
+            mapping.release();
+        }
+    }
+
+    /**
+     * Removes everything and lets the log begin at an offset.
+     *
+     * @param offset start and end of the log
+     * @return the offset
+     */
+    public long restartAt(long offset) {
+        synchronized (state.flushLock()) {
+            state.requireWritable();
+            try {
+                return cutAt(state.view(), 0, 0, offset);
+            } catch (final IOException e) {
+                throw state.fail("log cannot be emptied", e);
+            }
+        }
+    }
+
+    private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
+        final FileSystem fileSystem = state.files().fileSystem();
+        // What is durable in a folder is not, as long as the folder may vanish.
+        state.directorySync().sync();
+        lowerNotes(view, kept, newEnd);
+        final SegmentWriter writer = state.writer();
+        if (writer != null) {
+            writer.abandon();
+            state.setWriter(null);
+        }
+        snapshots.truncateTo(newEnd);
+        for (int i = view.segmentCount() - 1; i >= kept; i--) {
+            // Readers of the old view would look for it under the old name otherwise.
+            view.segment(i).hold();
+            removal.takeOut(view.segment(i));
+        }
+        final Segment[] segments = new Segment[kept + 1];
+        for (int i = 0; i < kept; i++) {
+            segments[i] = view.segment(i);
+        }
+        Segment split = null;
+        if (position > 0 && position < view.segment(kept - 1).size()) {
+            split = view.segment(kept - 1);
+            segments[kept - 1] = markEnd(split, position, newEnd);
+        } else if (kept == view.segmentCount()) {
+            // The active segment stays whole; what lies behind it was preallocated.
+            segments[kept - 1].cut();
+            segments[kept - 1].unpin();
+        }
+        segments[kept] = Segment.empty(state.files(), newEnd);
+        fileSystem.open(segments[kept].path(), OpenMode.CREATE_NEW).close();
+        fileSystem.syncDirectory(state.files().directory());
+        state.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
+        final long start = kept == 0 ? newEnd : view.startOffset();
+        if (kept == 0) {
+            // The log is empty and its only file is durable.
+            state.setFlushedOffset(newEnd);
+        }
+        state.replaceView(new LogView(segments, view.generation() + 1, start, newEnd));
+        retire(view, kept, split, position);
+        return newEnd;
+    }
+
+    /** Has the folder say less of the log before anything is taken from it. On a full disk nothing happens. */
+    private void lowerNotes(LogView view, int kept, long newEnd) throws IOException {
+        final long flushed = state.flushedOffset();
+        // A log that is emptied ends anywhere below its old end while its segments go.
+        final long durable = kept == 0 ? 0 : newEnd;
+        // First ours, then the file's: whoever writes the file meanwhile looks at ours again.
+        final long before = state.truncations();
+        state.setTruncations(before + 1);
+        state.setFlushedOffset(Math.min(flushed, durable));
+        try {
+            state.callbacks().lowerRecoveryPoint(state.partition(), durable);
+            state.callbacks().lowerHighWatermark(state.partition(), newEnd);
+            state.callbacks().lowerLogStart(state.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());
+        } catch (final NoSpaceException e) {
+            state.setFlushedOffset(flushed);
+            throw state.diskFull("log cannot be truncated", e);
+        }
+    }
+
+    private Segment markEnd(Segment split, int position, long newEnd) throws IOException {
+        final Path mark = state.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
+        new TruncationMarker(newEnd, position).write(state.files().fileSystem(), mark);
+        return split.shortenedTo(position);
+    }
+
+    /** Readers see the new view from here on; what the old one held goes when nobody looks at it any more. */
+    private void retire(LogView old, int kept, @Nullable Segment split, int position) throws IOException {
+        for (int i = old.segmentCount() - 1; i >= kept; i--) {
+            removal.bury(old.segment(i), old.segment(i).retire());
+        }
+        if (split != null) {
+            final long baseOffset = split.baseOffset();
+            state.cleanup()
+                    .add(
+                            split.path(),
+                            split.retire(),
+                            isLeased -> state.files().cutTail(baseOffset, position, isLeased));
+        }
+    }
+}

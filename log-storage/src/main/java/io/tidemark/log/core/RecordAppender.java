@@ -1,0 +1,65 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.format.BatchDescriptor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds batches of one record and appends them, for a log that is used without a broker. The batch is built in memory
+ * that is kept, and copied once. Owned by the log's owner, or guarded by its lock.
+ */
+public final class RecordAppender {
+    private static final int CAPACITY_MIN = 4096;
+
+    private final LogState state;
+    private final LogAppender appender;
+    private BatchBuilder builder = new BatchBuilder(CAPACITY_MIN);
+
+    /**
+     * An appender of records.
+     *
+     * @param state of the log
+     * @param appender of batches
+     */
+    public RecordAppender(LogState state, LogAppender appender) {
+        this.state = state;
+        this.appender = appender;
+    }
+
+    /**
+     * Appends a record.
+     *
+     * @param key null when it has none
+     * @param value null when it has none
+     * @return its offset
+     */
+    public long append(byte @Nullable [] key, byte @Nullable [] value) {
+        final int keyLength = key == null ? -1 : key.length;
+        final int valueLength = value == null ? -1 : value.length;
+        builder.reset();
+        if (!builder.hasRoomFor(keyLength, valueLength)) {
+            final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
+            if (needed > Integer.MAX_VALUE) {
+                throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
+                        + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
+                        + state.config().batchBytesMax() + "; nothing was stored");
+            }
+            builder = new BatchBuilder((int) needed);
+        }
+        builder.append(state.storeClock().wallClock().time(), key, value);
+        return append(builder);
+    }
+
+    /**
+     * Appends a batch.
+     *
+     * @param batch to be built
+     * @return the offset of its first record
+     */
+    public long append(BatchBuilder batch) {
+        final int length = batch.build(-1, (short) -1, -1);
+        return appender.append(
+                batch.buffer(), 0, length, Math.max(0, state.epochs().latest()));
+    }
+}

@@ -1,0 +1,93 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogSlice;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.RecordCursor;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * Finds the outcome of a Kafka transaction by reading ahead to its producer's next marker. Kafka's {@code .txnindex} is
+ * not used, because it has no checksum and is not replicated. The markers of one offset range are cached, so sequential
+ * reads scan each batch header once. Thread-safe; never called for a log without transactional batches.
+ */
+public final class TransactionMarkers {
+    private static final int READ_BYTES = 64 << 10;
+    private static final int ABORT = 0;
+    private static final int COMMIT = 1;
+
+    /** By producer id and marker offset: whether the marker aborts. Only the last of a run of equals is kept. */
+    private final Map<Long, NavigableMap<Long, Boolean>> markers = new HashMap<>();
+
+    private long scannedGeneration = -1;
+    private long scannedFrom;
+    private long scannedTo;
+
+    public synchronized boolean isAborted(Log log, long generation, RecordBatch batch) {
+        final long offset = batch.nextOffset();
+        if (generation != scannedGeneration || offset < scannedFrom || offset > scannedTo) {
+            markers.clear();
+            scannedGeneration = generation;
+            scannedFrom = offset;
+            scannedTo = offset;
+        }
+        final NavigableMap<Long, Boolean> outcomes = outcomesOf(batch.producerId());
+        while (outcomes.ceilingKey(offset) == null) {
+            if (!scanToMarker(log, batch.producerId())) {
+                return false;
+            }
+        }
+        return outcomes.ceilingEntry(offset).getValue();
+    }
+
+    private NavigableMap<Long, Boolean> outcomesOf(long producerId) {
+        return markers.computeIfAbsent(producerId, id -> new TreeMap<>());
+    }
+
+    /** Scans past the producer's next control batch; returns false if the log ends first. */
+    private boolean scanToMarker(Log log, long producerId) {
+        final RecordBatch batch = new RecordBatch();
+        try (LogSlice slice = new LogSlice()) {
+            while (log.read(scannedTo, READ_BYTES, Long.MAX_VALUE, slice)) {
+                final int end = slice.index() + slice.length();
+                for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
+                    try {
+                        addMarker(batch.wrap(slice.buffer(), at, end - at));
+                    } catch (final InvalidBatchException e) {
+                        throw Internals.get().errorAt(slice, at, e);
+                    }
+                    scannedTo = Math.max(scannedTo + 1, batch.nextOffset());
+                    if (batch.isControl() && batch.producerId() == producerId) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        }
+    }
+
+    private void addMarker(RecordBatch batch) {
+        if (!batch.isControl()) {
+            return;
+        }
+        batch.ensureValid();
+        final RecordCursor record = batch.records();
+        // Compaction leaves empty control batches. The key is a version and a type, two bytes each.
+        if (!record.next() || record.keyLength() < 2 * Short.BYTES) {
+            return;
+        }
+        final int type = ByteBuffer.wrap(record.key()).getShort(Short.BYTES);
+        if (type == ABORT || type == COMMIT) {
+            final NavigableMap<Long, Boolean> outcomes = outcomesOf(batch.producerId());
+            if (!outcomes.isEmpty()) {
+                outcomes.remove(outcomes.lastKey(), type == ABORT);
+            }
+            outcomes.put(batch.baseOffset(), type == ABORT);
+        }
+    }
+}

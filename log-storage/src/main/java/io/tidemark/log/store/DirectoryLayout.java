@@ -1,0 +1,121 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.UnsupportedFormatException;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.recovery.PartitionMetadata;
+import io.tidemark.log.recovery.RecoveredMarker;
+import io.tidemark.log.recovery.SmallFile;
+import io.tidemark.log.recovery.StoreFiles;
+import io.tidemark.log.recovery.UnfinishedDirectory;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.UUID;
+
+/** Recognizes directories that Kafka or a later release wrote, so that none is mistaken for an empty log. */
+final class DirectoryLayout {
+    private final FileSystem fileSystem;
+    private final boolean isFirstUse;
+
+    /** {@code isFirstUse} says that no store has written to the data directory before. */
+    DirectoryLayout(FileSystem fileSystem, boolean isFirstUse) {
+        this.fileSystem = fileSystem;
+        this.isFirstUse = isFirstUse;
+    }
+
+    /** Rejects a partition directory that was given as a data directory. */
+    static void requireDataDirectory(FileSystem fileSystem, Path directory) throws IOException {
+        if (!fileSystem.exists(directory.resolve(StoreFiles.META)) && has(fileSystem, directory, SegmentFileName.LOG)) {
+            throw new UnsupportedFormatException(
+                    "this is a partition directory, not a data directory: directory=" + directory
+                            + "; open its parent with LogStore.open, or copy it to DIR/log-0 and call Log.open(DIR)");
+        }
+    }
+
+    /** Rejects a data directory that has logs, but not the one that {@link Log#open} uses. */
+    static void requireStandalone(FileSystem fileSystem, Path directory, TopicPartition standalone) {
+        final LogDirectories directories = new LogDirectories(fileSystem, directory);
+        if (!fileSystem.isDirectory(directory) || fileSystem.isDirectory(directories.directoryOf(standalone))) {
+            return;
+        }
+        try {
+            for (final TopicPartition other : directories.existing()) {
+                if (has(fileSystem, directories.directoryOf(other), SegmentFileName.LOG)) {
+                    throw new UnsupportedFormatException(
+                            "data directory holds other partitions and no standalone log: directory=" + directory
+                                    + ", found=" + other + ", expected=" + standalone + "; open it with LogStore.open");
+                }
+            }
+        } catch (final IOException e) {
+            throw LogDirectories.failed("data directory cannot be listed", directory, e);
+        }
+    }
+
+    /** Rejects a partition directory whose records would be hidden or deleted by opening it. */
+    void requireSupported(Path log) throws IOException {
+        if (has(fileSystem, log, ".log.swap")) {
+            throw new UnsupportedFormatException("Kafka stopped during compaction and left a .log.swap file: directory="
+                    + log + "; start and stop Kafka once to complete the compaction");
+        }
+        // Our own logs can lose their id in a power failure before the first flush, and are then quarantined.
+        if (lacksTopicId(log) && (isFirstUse || hasKafkaIndexes(log))) {
+            throw new UnsupportedFormatException(
+                    "log has records but no topic id: file=" + log.resolve(PartitionMetadata.FILE_NAME)
+                            + "; write the lines 'version: 0' and 'topic_id: <id>' to that file,"
+                            + " or copy the directory to DIR/log-0 and call Log.open(DIR)");
+        }
+    }
+
+    /** Gives a topic id to a log that has records but no id. */
+    void assignMissingTopicId(Path log, UUID topicId) throws IOException {
+        if (lacksTopicId(log)) {
+            final String text = PartitionMetadata.encode(topicId);
+            // Kafka's form keeps the log recognizable as imported if this open fails.
+            SmallFile.replace(
+                    fileSystem,
+                    log.resolve(PartitionMetadata.FILE_NAME),
+                    isFirstUse || hasKafkaIndexes(log) ? text.strip() : text);
+        }
+    }
+
+    /** Whether a log was written elsewhere and has not been opened successfully here. */
+    boolean isImported(Path log) throws IOException {
+        if (fileSystem.exists(log.resolve(RecoveredMarker.FILE_NAME))
+                || has(fileSystem, log, SegmentFileName.SUMMARY)) {
+            return false;
+        }
+        // Kafka ends this file without a line feed; logs created here never do.
+        final String metadata = SmallFile.read(fileSystem, log.resolve(PartitionMetadata.FILE_NAME));
+        return isFirstUse || (metadata != null && !metadata.endsWith("\n"));
+    }
+
+    /** Rewrites the topic id in our form, after which the log no longer counts as imported. */
+    void finishImport(Path log, UUID topicId) throws IOException {
+        SmallFile.replace(fileSystem, log.resolve(PartitionMetadata.FILE_NAME), PartitionMetadata.encode(topicId));
+    }
+
+    /** We write a summary with each index; Kafka writes none. */
+    private boolean hasKafkaIndexes(Path log) throws IOException {
+        return has(fileSystem, log, SegmentFileName.INDEX) && !has(fileSystem, log, SegmentFileName.SUMMARY);
+    }
+
+    private boolean lacksTopicId(Path log) throws IOException {
+        final Path file = log.resolve(PartitionMetadata.FILE_NAME);
+        final String text = SmallFile.read(fileSystem, file);
+        PartitionMetadata.laterVersion(text).ifPresent(version -> {
+            throw SmallFile.unsupportedVersion(file, version);
+        });
+        return PartitionMetadata.parse(text).isEmpty()
+                && has(fileSystem, log, SegmentFileName.LOG)
+                && !UnfinishedDirectory.is(fileSystem, log);
+    }
+
+    private static boolean has(FileSystem fileSystem, Path directory, String suffix) throws IOException {
+        return fileSystem.isDirectory(directory)
+                && fileSystem.list(directory).stream()
+                        .anyMatch(file ->
+                                SegmentFileName.baseOffset(file.getFileName().toString(), suffix) >= 0);
+    }
+}

@@ -1,0 +1,142 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.core.Internals;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.LogRunner;
+import io.tidemark.log.io.SystemFileSystem;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import org.agrona.concurrent.BackoffIdleStrategy;
+import org.agrona.concurrent.IdleStrategy;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A log that is used alone: its store, and its maintenance by a daemon thread that sleeps while nothing is to do.
+ *
+ * <p>The thread lives until the log is closed. An interrupt by somebody else does not end it, and after anything that
+ * it throws the log has failed, which every append says: a log whose maintenance ended without a word would fill the
+ * disk, and take long to recover.
+ */
+public final class StandaloneLogRunner implements LogRunner {
+    private static final TopicPartition ALONE = new TopicPartition("log", 0);
+    private static final long PARK_MIN_NS = 1_000_000;
+    private static final long PARK_MAX_NS = 100_000_000;
+
+    private final LogStore store;
+    private @Nullable Thread thread;
+    private volatile boolean isStopped;
+
+    private StandaloneLogRunner(LogStore store) {
+        this.store = store;
+    }
+
+    /**
+     * Opens a log in a store of its own.
+     *
+     * @param dir the data folder
+     * @param config settings
+     * @param isShared whether any thread may append and the log maintains itself
+     * @return the log, which closes its store
+     */
+    public static Log openAlone(Path dir, LogConfig config, boolean isShared) {
+        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, ALONE);
+        return openAlone(LogStore.open(dir, LogStoreConfig.defaults()), config, isShared);
+    }
+
+    /**
+     * Opens the log of a store that has no other.
+     *
+     * @param store just opened; closed when this fails
+     * @param config settings
+     * @param isShared whether any thread may append and the log maintains itself
+     * @return the log, which closes the store
+     */
+    public static Log openAlone(LogStore store, LogConfig config, boolean isShared) {
+        try {
+            final UUID id =
+                    store.topicIdOf(ALONE).orElseGet(() -> Internals.get().assignTopicId(store, ALONE));
+            final Log log = Internals.get().openLog(store, ALONE, id, config, isShared);
+            final StandaloneLogRunner own = new StandaloneLogRunner(store);
+            if (isShared) {
+                own.start(log);
+            }
+            Internals.get().setRunner(log, own);
+            return log;
+        } catch (final RuntimeException | Error e) {
+            try {
+                store.close();
+            } catch (final StorageException suppressed) {
+                e.addSuppressed(suppressed);
+            }
+            throw e;
+        }
+    }
+
+    private void start(Log log) {
+        final Thread started = Executors.defaultThreadFactory().newThread(() -> run(log));
+        started.setName("tidemark-log-maintenance");
+        started.setDaemon(true);
+        thread = started;
+        started.start();
+    }
+
+    private void run(Log log) {
+        final IdleStrategy idle = new BackoffIdleStrategy(0, 0, PARK_MIN_NS, PARK_MAX_NS);
+        boolean isReported = false;
+        while (!isStopped) {
+            int work = 0;
+            try {
+                work = maintain();
+            } catch (final RuntimeException | Error e) {
+                LogMaintenance.of(log).fail(e);
+            }
+            if (!isReported && log.isFailed()) {
+                // The host may never append again, which is the only other way to learn the cause.
+                isReported = true;
+                LogMaintenance.of(log).reportFailure();
+            }
+            // Taken, since nobody sleeps who is interrupted.
+            final boolean unused = Thread.interrupted();
+            idle.idle(work);
+        }
+    }
+
+    @Override
+    public int maintain() {
+        return store.maintain();
+    }
+
+    @Override
+    public void stop() {
+        final Thread started = thread;
+        if (started == null) {
+            return;
+        }
+        isStopped = true;
+        LockSupport.unpark(started);
+        boolean isInterrupted = false;
+        while (started.isAlive()) {
+            try {
+                started.join();
+            } catch (final InterruptedException e) {
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public void closeStore() {
+        store.close();
+    }
+}

@@ -1,0 +1,117 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.RecoveryListener;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Recovers several logs of a store at once: each is opened and closed again, so that it counts as cleanly closed
+ * afterwards. Used once, by the thread that waits for it.
+ */
+public final class StoreRecovery {
+    private final LogStore store;
+    private final LogConfig config;
+    private final RecoveryListener listener;
+    private final int total;
+    private final CountDownLatch left;
+    private int done;
+    private int failed;
+
+    /**
+     * A recovery.
+     *
+     * @param store with the logs
+     * @param config settings to open them with
+     * @param listener is told about each log
+     * @param total number of logs
+     */
+    public StoreRecovery(LogStore store, LogConfig config, RecoveryListener listener, int total) {
+        this.store = store;
+        this.config = config;
+        this.listener = listener;
+        this.total = total;
+        left = new CountDownLatch(total);
+    }
+
+    /**
+     * Recovers logs and waits until all are done.
+     *
+     * @param partitions names of the logs
+     * @param executor runs one task for each
+     * @return the number of logs that could not be recovered
+     */
+    public int run(List<TopicPartition> partitions, Executor executor) {
+        for (final TopicPartition partition : partitions) {
+            final Runnable task = () -> {
+                try {
+                    recover(partition);
+                } catch (final RuntimeException | Error e) {
+                    // The caller's executor might drop it in a future that is never read.
+                    System.getLogger(LogStore.class.getName())
+                            .log(System.Logger.Level.ERROR, "recovery listener threw: log=" + partition, e);
+                } finally {
+                    left.countDown();
+                }
+            };
+            try {
+                executor.execute(task);
+            } catch (final RejectedExecutionException e) {
+                // Slower, but done.
+                task.run();
+            }
+        }
+        boolean isInterrupted = false;
+        while (true) {
+            try {
+                left.await();
+                break;
+            } catch (final InterruptedException e) {
+                // The store may not be used while tasks work on it; the caller learns of it afterwards.
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (this) {
+            return failed;
+        }
+    }
+
+    private void recover(TopicPartition partition) {
+        final Log log;
+        try {
+            final UUID topicId = store.topicIdOf(partition)
+                    .orElseThrow(() -> new StorageException("folder of a log states no topic id: log=" + partition
+                            + "; its partition.metadata is missing, corrupt or of a later version:"
+                            + " restore it, or move the folder away"));
+            log = store.openLog(partition, topicId, config);
+            log.close();
+        } catch (final StorageException e) {
+            reportFailed(partition, e);
+            return;
+        } catch (final RuntimeException | Error e) {
+            reportFailed(
+                    partition,
+                    new StorageException(
+                            "log cannot be recovered: log=" + partition + ", cause=" + e + "; check the disk", e));
+            return;
+        }
+        synchronized (this) {
+            listener.recovered(partition, log.recoveryReport(), log.logEndOffset(), ++done, total);
+        }
+    }
+
+    private synchronized void reportFailed(TopicPartition partition, StorageException cause) {
+        failed++;
+        listener.failed(partition, cause, ++done, total);
+    }
+}

@@ -1,0 +1,135 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.retention.RetentionDecision;
+import io.tidemark.log.retention.RetentionPolicy;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.collections.LongArrayList;
+
+/**
+ * Deletes what the logs of a store need not keep: decides for all of them, notes the new log starts in one go, and only
+ * then deletes. On a full disk it deletes first. Owned by the maintenance thread.
+ */
+public final class StoreRetention {
+    private final OffsetCheckpoints offsets;
+    private final long intervalMs;
+    private final long bytesMax;
+    private long lastMs;
+    /** The logs that are looked at, and what is found and decided; kept empty, so that a look makes no new lists. */
+    private final List<Log> logs = new ArrayList<>();
+
+    private final LongArrayList truncations = new LongArrayList();
+    private final List<LogFacts> facts = new ArrayList<>();
+    private final List<RetentionDecision> decisions = new ArrayList<>();
+
+    /**
+     * The retention of a store.
+     *
+     * @param offsets where log starts are noted
+     * @param config of the store
+     * @param nowMs the time
+     */
+    public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, long nowMs) {
+        this.offsets = offsets;
+        this.intervalMs = config.retentionInterval().toMillis();
+        this.bytesMax = config.bytesMax();
+        this.lastMs = nowMs - intervalMs;
+    }
+
+    /**
+     * Deletes what is due, if the last look is long enough ago.
+     *
+     * @param open the open logs
+     * @param nowMs the time
+     * @return the number of things done
+     * @throws IOException when the disk failed and the new log starts could not be noted; nothing was deleted
+     */
+    public int run(List<Log> open, long nowMs) throws IOException {
+        if (nowMs - lastMs < intervalMs) {
+            return 0;
+        }
+        lastMs = nowMs;
+        try {
+            decide(open, nowMs);
+            return act(RetentionPolicy.capped(facts, decisions, bytesMax), nowMs);
+        } finally {
+            logs.clear();
+            truncations.clear();
+            facts.clear();
+            decisions.clear();
+        }
+    }
+
+    private void decide(List<Log> open, long nowMs) {
+        for (int i = 0; i < open.size(); i++) {
+            final Log log = open.get(i);
+            if (log.isFailed()) {
+                // It is not counted either: no other log loses records for one that is broken.
+                continue;
+            }
+            final LogMaintenance maintenance = LogMaintenance.of(log);
+            logs.add(log);
+            truncations.addLong(maintenance.truncations());
+            facts.add(maintenance.facts(nowMs));
+            decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), maintenance.retentionRules(), nowMs));
+        }
+    }
+
+    private int act(List<RetentionDecision> capped, long nowMs) throws IOException {
+        int work = 0;
+        boolean isAnyDropped = false;
+        for (int i = 0; i < logs.size(); i++) {
+            work += rollIfDue(logs.get(i), capped.get(i), nowMs);
+            isAnyDropped |= capped.get(i).dropped() > 0;
+        }
+        return isAnyDropped ? work + delete(capped) : work;
+    }
+
+    private static int rollIfDue(Log log, RetentionDecision decision, long nowMs) {
+        try {
+            return LogMaintenance.of(log).rollIfDue(decision.rollsActive(), nowMs);
+        } catch (final StorageException e) {
+            // The log has failed and says so to whoever uses it; the others go on.
+            return 0;
+        }
+    }
+
+    private int delete(List<RetentionDecision> capped) throws IOException {
+        final List<LogStartChange> changes = new ArrayList<>();
+        for (int i = 0; i < logs.size(); i++) {
+            if (capped.get(i).dropped() > 0) {
+                changes.add(LogMaintenance.of(logs.get(i)).startChange(newStart(i, capped), truncations.getLong(i)));
+            }
+        }
+        try {
+            offsets.raiseLogStarts(changes);
+        } catch (final NoSpaceException e) {
+            // What is deleted gives space. As these are whole segments, the first one left says where a log begins.
+            offsets.raiseLogStartsLater(changes);
+        }
+        int work = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            if (capped.get(i).dropped() > 0) {
+                final LogMaintenance log = LogMaintenance.of(logs.get(i));
+                try {
+                    work += log.delete(newStart(i, capped), truncations.getLong(i));
+                } catch (final IOException | RuntimeException e) {
+                    log.fail(e);
+                }
+            }
+        }
+        return work;
+    }
+
+    private long newStart(int log, List<RetentionDecision> capped) {
+        return facts.get(log).startOffsetWithout(capped.get(log).dropped());
+    }
+}

@@ -1,0 +1,174 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.Log;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.core.ClosedSegments;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.segment.SegmentScrubber;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads all closed segments again and again, so that what a disk has damaged is found while other replicas still have
+ * it: one segment after the other, a piece in a cycle of maintenance, and as fast as it takes to read all of them once
+ * in an interval. What the system still has in memory is read from there. Owned by the maintenance thread.
+ */
+public final class StoreScrubber {
+    /** A start has other things to read; after it, the logs are open. Shorter for intervals below ten times this. */
+    static final long START_DELAY_MS = TimeUnit.MINUTES.toMillis(10);
+
+    private static final long MEASURE_INTERVAL_MS = TimeUnit.MINUTES.toMillis(1);
+    private static final int SHORTEST_PART = 10;
+    /** What could have been read during a longer pause is not made up for. */
+    private static final long BURST_MS = 1000;
+
+    private final long intervalMs;
+    private final AtomicLong bytes = new AtomicLong();
+    private @Nullable Reading reading;
+    private byte[] piece = {};
+    private int place;
+    private @Nullable TopicPartition partition;
+    private long nextOffset;
+    private boolean isPlaced;
+    private double bytesPerMs;
+    private double creditBytes;
+    private long measureAtMs;
+    private long seenMs;
+
+    private record Reading(ClosedSegments log, SegmentScrubber scrubber) {
+        boolean isUnfinished() {
+            return scrubber.nextBytes() > 0 && log.holds(scrubber.segment());
+        }
+    }
+
+    /**
+     * The scrubber of a store.
+     *
+     * @param interval in which everything is read once, 0 for never
+     * @param nowMs the time
+     */
+    public StoreScrubber(Duration interval, long nowMs) {
+        this.intervalMs = interval.toMillis();
+        this.measureAtMs = nowMs + Math.min(START_DELAY_MS, intervalMs / SHORTEST_PART);
+        this.seenMs = nowMs;
+    }
+
+    /**
+     * How much was read.
+     *
+     * @return bytes since the store was opened; any thread
+     */
+    public long bytes() {
+        return bytes.get();
+    }
+
+    /**
+     * Reads a piece, if it is time for one. A log that is damaged is failed.
+     *
+     * @param logs that are open
+     * @param nowMs the time
+     * @return the number of things done
+     */
+    public int run(List<Log> logs, long nowMs) {
+        if (intervalMs == 0) {
+            return 0;
+        }
+        earn(logs, nowMs);
+        Reading current = reading;
+        if (current == null || !current.isUnfinished()) {
+            current = next(logs);
+            reading = current;
+        }
+        if (current == null) {
+            return 0;
+        }
+        final SegmentScrubber scrubber = current.scrubber;
+        final int next = scrubber.nextBytes();
+        if (next > creditBytes && !scrubber.isInDoubt()) {
+            return 0;
+        }
+        creditBytes -= next;
+        bytes.addAndGet(next);
+        try {
+            final CorruptLogException corruption = scrubber.next();
+            if (corruption != null) {
+                current.log.fail(scrubber.segment(), corruption);
+                reading = null;
+            }
+        } catch (final IOException e) {
+            // No file can be opened, say. That is no damage, and others will tell; its turn comes again.
+            reading = null;
+        }
+        return 1;
+    }
+
+    private void earn(List<Log> logs, long nowMs) {
+        if (nowMs - measureAtMs >= 0) {
+            measureAtMs = nowMs + Math.min(MEASURE_INTERVAL_MS, intervalMs / SHORTEST_PART);
+            long closedBytes = 0;
+            for (int i = 0; i < logs.size(); i++) {
+                closedBytes += LogMaintenance.of(logs.get(i)).closedSegments().sizeBytes();
+            }
+            bytesPerMs = (double) closedBytes / intervalMs;
+            if (!isPlaced && closedBytes > 0) {
+                isPlaced = true;
+                place(logs, new SplittableRandom(nowMs).nextLong(closedBytes));
+            }
+        }
+        final double most = Math.max(SegmentScrubber.PIECE_BYTES, bytesPerMs * BURST_MS);
+        creditBytes = Math.min(creditBytes + bytesPerMs * (nowMs - seenMs), most);
+        seenMs = nowMs;
+    }
+
+    /**
+     * Begins anywhere, not at the first segment: processes that are restarted more often than once in an interval would
+     * never get to the last ones.
+     */
+    private void place(List<Log> logs, long position) {
+        long left = position;
+        for (place = 0; place < logs.size(); place++) {
+            final ClosedSegments log = LogMaintenance.of(logs.get(place)).closedSegments();
+            final long size = log.sizeBytes();
+            if (left < size) {
+                partition = logs.get(place).partition();
+                nextOffset = log.baseOffsetAt(left);
+                return;
+            }
+            left -= size;
+        }
+    }
+
+    /** The next closed segment of the same log or of one behind it; null when there is none in all logs. */
+    private @Nullable Reading next(List<Log> logs) {
+        if (piece.length == 0 && bytesPerMs > 0) {
+            piece = new byte[SegmentScrubber.PIECE_BYTES];
+        }
+        // The log where it begins comes once more at the end, for the segments in front.
+        final int most = logs.isEmpty() || bytesPerMs == 0 ? 0 : logs.size() + 1;
+        for (int i = 0; i < most; i++) {
+            place = place < logs.size() ? place : 0;
+            final Log log = logs.get(place);
+            if (!log.partition().equals(partition)) {
+                partition = log.partition();
+                nextOffset = 0;
+            }
+            final ClosedSegments closed = LogMaintenance.of(log).closedSegments();
+            final SegmentScrubber scrubber = closed.scrub(nextOffset, piece);
+            if (scrubber != null) {
+                nextOffset = scrubber.segment().baseOffset() + 1;
+                return new Reading(closed, scrubber);
+            }
+            place++;
+            partition = null;
+        }
+        // Nothing is looked for until there is something to measure.
+        bytesPerMs = 0;
+        return null;
+    }
+}
