@@ -22,6 +22,7 @@
     <module>coordination-zk</module>
     <module>coordination-etcd</module>
     <module>replication</module>
+    <module>sim</module>
     <module>tools</module>
     <module>jmh</module>
     <module>integration-tests</module>
@@ -122,9 +123,8 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-replication</artifactId>
+        <artifactId>tidemark-sim</artifactId>
         <version>${project.version}</version>
-        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>org.agrona</groupId>

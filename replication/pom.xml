@@ -93,20 +93,6 @@
     </dependency>
   </dependencies>
   <build>
-    <testResources>
-      <testResource>
-        <directory>src/test/resources</directory>
-      </testResource>
-      <testResource>
-        <!-- The simulator's mutants are production classes with a few words changed: it needs their sources. -->
-        <directory>src/main/java</directory>
-        <targetPath>mutant-sources</targetPath>
-      </testResource>
-      <testResource>
-        <directory>../log-storage/src/main/java</directory>
-        <targetPath>mutant-sources</targetPath>
-      </testResource>
-    </testResources>
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -133,18 +119,6 @@
             <configuration>
               <!-- Otherwise a second build would shade the shaded jar. -->
               <forceCreation>true</forceCreation>
-            </configuration>
-          </execution>
-          <execution>
-            <id>test-jar</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <!-- Other modules have a configuration of their own on the class path. -->
-              <excludes>
-                <exclude>logback-test.xml</exclude>
-              </excludes>
             </configuration>
           </execution>
         </executions>

@@ -29,18 +29,9 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication</artifactId>
     </dependency>
-    <!-- The simulator: found at run time by the command that runs it; nothing here compiles against it. -->
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-replication</artifactId>
-      <type>test-jar</type>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-log-storage</artifactId>
-      <type>test-jar</type>
-      <scope>runtime</scope>
+      <artifactId>tidemark-sim</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -90,6 +81,12 @@
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- log-storage logs through System.Logger. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk-platform-logging</artifactId>
       <scope>runtime</scope>
     </dependency>
     <dependency>

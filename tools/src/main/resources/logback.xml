@@ -15,6 +15,12 @@
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc.netty.shaded" level="WARN"/>
   <logger name="io.tidemark.shaded" level="WARN"/>
+  <!-- Simulated brokers report injected faults all the time. They log only in a traced run. -->
+  <turboFilter class="ch.qos.logback.classic.turbo.MDCFilter">
+    <MDCKey>simulated</MDCKey>
+    <Value>true</Value>
+    <OnMatch>DENY</OnMatch>
+  </turboFilter>
   <root level="${tidemark.log.level:-WARN}">
     <appender-ref ref="stderr"/>
   </root>

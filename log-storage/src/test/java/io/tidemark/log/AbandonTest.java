@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

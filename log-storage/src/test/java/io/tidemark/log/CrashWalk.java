@@ -3,9 +3,9 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.MemoryFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.MemoryFileSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
-import io.tidemark.log.io.FaultyFileSystem.Call;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.store.LogUse;
 import java.io.IOException;
 import java.nio.file.Files;

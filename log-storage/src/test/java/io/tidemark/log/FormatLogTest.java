@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -219,7 +219,8 @@ class FormatLogTest {
         };
     }
 
-    private static void apply(Corruption corruption, List<Path> segments, int number, Random random) throws IOException {
+    private static void apply(Corruption corruption, List<Path> segments, int number, Random random)
+            throws IOException {
         final Path segment = segments.get(number);
         final Path next = segments.get(number + 1);
         final byte[] bytes = Files.readAllBytes(segment);

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.store.LogRemoval;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.recovery.ProducerSnapshot;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static io.tidemark.log.TestBatches.append;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.log.io.FaultyFileSystem;
-import io.tidemark.log.io.FaultyFileSystem.Call;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.store.StandaloneLogRunner;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

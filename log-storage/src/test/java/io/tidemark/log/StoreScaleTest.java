@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
-import io.tidemark.log.io.FaultyFileSystem.Call;
-import io.tidemark.log.io.MemoryFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.io.fake.MemoryFileSystem;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -245,7 +245,11 @@ class StoreScaleTest {
         killed.maintain();
         killed.abandon();
         try (RandomAccessFile file = new RandomAccessFile(
-                directory.resolve("orders-7").resolve("00000000000000000000.log").toFile(), "rw")) {
+                directory
+                        .resolve("orders-7")
+                        .resolve("00000000000000000000.log")
+                        .toFile(),
+                "rw")) {
             file.seek(70);
             file.write(99);
         }

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.io.FaultyFileSystem;
-import io.tidemark.log.io.FaultyFileSystem.Call;
 import io.tidemark.log.io.StalledFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -99,7 +99,8 @@ class StoreScrubberTest {
                 for (int i = 0; i < 2 * STEPS && !log.isFailed(); i++) {
                     maintain(store);
                 }
-                final StorageException rejected = assertThrows(StorageException.class, () -> fill(log, 1), "byte " + at);
+                final StorageException rejected =
+                        assertThrows(StorageException.class, () -> fill(log, 1), "byte " + at);
                 final Throwable failed = assertInstanceOf(CorruptLogException.class, rejected.getCause());
                 final Throwable corruption = assertInstanceOf(CorruptLogException.class, failed.getCause());
                 final String text = String.valueOf(corruption.getMessage());

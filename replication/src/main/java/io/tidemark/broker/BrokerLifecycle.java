@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;

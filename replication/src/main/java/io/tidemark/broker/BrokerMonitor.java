@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.BrokerState.Status;
+import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.partition.PartitionId;

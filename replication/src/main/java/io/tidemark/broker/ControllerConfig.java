@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.controller.ControllerSettings;
 import java.time.Duration;
 
 /**
@@ -76,18 +75,5 @@ public record ControllerConfig(
         problems.checkDuration(
                 "leaderRebalanceInterval", leaderRebalanceInterval, Duration.ofSeconds(1), Duration.ofDays(1));
         problems.checkDuration("leaderElectionWaitTime", leaderElectionWaitTime, Duration.ZERO, Duration.ofHours(1));
-    }
-
-    /**
-     * As the controller takes it.
-     *
-     * @return the settings
-     */
-    ControllerSettings settings() {
-        return new ControllerSettings(
-                autoLeaderRebalance,
-                leaderImbalancePercent,
-                leaderRebalanceInterval.toNanos(),
-                leaderElectionWaitTime.toNanos());
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.pipeline.LaneLimits;

@@ -197,6 +197,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         return log.lastFailure();
     }
 
+    /** Returns whether the conductor has failed permanently. Conductor thread only. */
+    public boolean isFailed() {
+        return isFailed;
+    }
+
     @Override
     public String roleName() {
         return context.name();

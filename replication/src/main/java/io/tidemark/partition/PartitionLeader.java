@@ -335,4 +335,9 @@ public final class PartitionLeader {
         }
         return tracker;
     }
+
+    /** Returns the brokers last passed to {@link #onBrokers}. */
+    public List<Replica> registrations() {
+        return registrations == null ? List.of() : registrations;
+    }
 }

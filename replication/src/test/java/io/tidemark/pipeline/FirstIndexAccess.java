@@ -2,7 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.io.MemoryFileSystem;
+import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;

@@ -9,7 +9,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

@@ -5,7 +5,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.io.MemoryFileSystem;
+import io.tidemark.log.io.fake.MemoryFileSystem;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -10,7 +10,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.io.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -49,7 +49,13 @@ class LauncherTest {
         Files.copy(launcher(), project.resolve("tidemark"));
         Files.setPosixFilePermissions(project.resolve("tidemark"), PosixFilePermissions.fromString("rwxr-xr-x"));
         for (String module : List.of(
-                "log-storage", "coordination-api", "coordination-zk", "coordination-etcd", "replication", "tools")) {
+                "log-storage",
+                "coordination-api",
+                "coordination-zk",
+                "coordination-etcd",
+                "replication",
+                "sim",
+                "tools")) {
             source(module + "/pom.xml");
             source(module + "/src/main/Some.java");
         }

@@ -7,15 +7,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** What {@code tidemark simulate} asks of the simulator. */
 class SimulateCommandTest {
-    // What is printed beside a seed that failed runs that seed and no other.
+
     @Test
     void shouldRunOneSeedWhenItIsNamed() {
         assertEquals(List.of("--seed", "7", "--trace"), arguments("--seed", "7", "--trace"));
     }
 
-    // Fresh seeds are many, unless somebody says how many.
     @Test
     void shouldRunAsManySeedsAsWanted() {
         assertEquals(List.of("--seeds", "20"), arguments());

@@ -1,6 +1,7 @@
 package io.tidemark.log.io;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.WholeTransfer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;

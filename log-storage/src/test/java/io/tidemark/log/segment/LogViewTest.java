@@ -2,7 +2,7 @@ package io.tidemark.log.segment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.log.io.MemoryFileSystem;
+import io.tidemark.log.io.fake.MemoryFileSystem;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 

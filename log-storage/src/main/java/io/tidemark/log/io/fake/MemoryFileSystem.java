@@ -1,0 +1,354 @@
+package io.tidemark.log.io.fake;
+
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.LockHeldException;
+import io.tidemark.log.io.MappedFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Files in memory, for simulations that open and force thousands of them. Mappings share the bytes of their file, as
+ * real ones do. When the last mapping of a file is released, the file's bytes move elsewhere and the old ones are
+ * overwritten: who reads a mapping that is gone finds rubbish, where a real one would end the JVM.
+ *
+ * <p>Nothing fails by itself: {@link FaultyFileSystem} does that. Any thread.
+ */
+public final class MemoryFileSystem implements FileSystem {
+    private static final byte RUBBISH = (byte) 0xdb;
+    private static final int NAME_LENGTH_MAX = 255;
+
+    private final Map<Path, Node> nodes = new HashMap<>();
+    private final int mappedBytesMin;
+    private long ids;
+    private int mappings;
+
+    /**
+     * No files, and the folder that is above all others.
+     *
+     * @param mappedBytesMin room that every mapped file has: up to there it can grow beneath its mappings
+     */
+    public MemoryFileSystem(int mappedBytesMin) {
+        this.mappedBytesMin = mappedBytesMin;
+        nodes.put(Path.of("/").toAbsolutePath(), new Node(true));
+    }
+
+    /** A file or a folder, by whatever name. */
+    private static final class Node {
+        /** Of a folder: its entries by their names, which are sorted as a listing is. */
+        private final @Nullable Map<Path, Node> entries;
+
+        private byte[] bytes = new byte[0];
+        private int size;
+        private int mappings;
+        private boolean isLocked;
+
+        Node(boolean isFolder) {
+            entries = isFolder ? new TreeMap<>() : null;
+        }
+
+        /** Makes room for some bytes, which are 0 if nobody wrote them. */
+        void reserve(int wanted) {
+            if (wanted > bytes.length) {
+                if (mappings > 0) {
+                    throw new IllegalStateException("a mapped file grows: size=" + size + ", wanted=" + wanted);
+                }
+                bytes = Arrays.copyOf(bytes, Math.max(wanted, Math.min(2 * bytes.length, 1 << 20)));
+            }
+        }
+
+        void released() {
+            mappings--;
+            if (mappings == 0) {
+                final byte[] old = bytes;
+                bytes = Arrays.copyOf(old, size);
+                Arrays.fill(old, RUBBISH);
+            }
+        }
+    }
+
+    /** How many mappings are in use: whoever has ended has none. */
+    public synchronized int mappings() {
+        return mappings;
+    }
+
+    private Node file(Path path) throws IOException {
+        final Node node = nodes.get(path);
+        if (node == null) {
+            throw new NoSuchFileException(path.toString());
+        }
+        if (node.entries != null) {
+            throw new IOException("is a folder: path=" + path);
+        }
+        return node;
+    }
+
+    private Map<Path, Node> entriesOf(@Nullable Path folder) throws IOException {
+        final Node node = nodes.get(folder);
+        if (node == null || node.entries == null) {
+            throw new NoSuchFileException(String.valueOf(folder));
+        }
+        return node.entries;
+    }
+
+    private Node add(Path path, Node node) throws IOException {
+        if (String.valueOf(path.getFileName()).length() > NAME_LENGTH_MAX) {
+            throw new FileSystemException(path.toString(), null, "File name too long");
+        }
+        entriesOf(path.getParent()).put(path, node);
+        nodes.put(path, node);
+        return node;
+    }
+
+    private void remove(Path path) throws IOException {
+        entriesOf(path.getParent()).remove(path);
+        nodes.remove(path);
+    }
+
+    @Override
+    public synchronized FileHandle open(Path path, OpenMode mode) throws IOException {
+        final boolean isThere = nodes.containsKey(path);
+        if (isThere && mode == OpenMode.CREATE_NEW) {
+            throw new FileAlreadyExistsException(path.toString());
+        }
+        final boolean isMade = !isThere && (mode == OpenMode.CREATE || mode == OpenMode.CREATE_NEW);
+        return new Handle(isMade ? add(path, new Node(false)) : file(path), mode != OpenMode.READ);
+    }
+
+    @Override
+    public synchronized boolean exists(Path path) {
+        return nodes.containsKey(path);
+    }
+
+    @Override
+    public synchronized boolean isDirectory(Path path) {
+        final Node node = nodes.get(path);
+        return node != null && node.entries != null;
+    }
+
+    @Override
+    public synchronized long sizeOf(Path path) throws IOException {
+        return file(path).size;
+    }
+
+    @Override
+    public synchronized List<Path> list(Path directory) throws IOException {
+        return List.copyOf(entriesOf(directory).keySet());
+    }
+
+    @Override
+    public synchronized void createDirectories(Path directory) throws IOException {
+        if (isDirectory(directory)) {
+            return;
+        }
+        final Path parent = directory.getParent();
+        if (parent == null) {
+            nodes.put(directory, new Node(true));
+        } else {
+            createDirectories(parent);
+            if (exists(directory)) {
+                throw new FileAlreadyExistsException(directory.toString());
+            }
+            add(directory, new Node(true));
+        }
+    }
+
+    @Override
+    public synchronized void rename(Path from, Path to) throws IOException {
+        final Node node = nodes.get(from);
+        if (node == null) {
+            throw new NoSuchFileException(from.toString());
+        }
+        final Node there = nodes.get(to);
+        if (there != null && there.entries != null && !there.entries.isEmpty()) {
+            throw new DirectoryNotEmptyException(to.toString());
+        }
+        entriesOf(to.getParent());
+        remove(from);
+        add(to, node);
+        if (node.entries != null) {
+            for (final Path entry : List.copyOf(node.entries.keySet())) {
+                moved(node, entry, to.resolve(String.valueOf(entry.getFileName())));
+            }
+        }
+    }
+
+    /** An entry of a folder that was renamed has another path too. */
+    private void moved(Node folder, Path from, Path to) {
+        final Map<Path, Node> entries = folder.entries;
+        final Node node = nodes.remove(from);
+        if (entries == null || node == null) {
+            throw new IllegalStateException("no such entry: path=" + from);
+        }
+        entries.remove(from);
+        entries.put(to, node);
+        nodes.put(to, node);
+        if (node.entries != null) {
+            for (final Path entry : List.copyOf(node.entries.keySet())) {
+                moved(node, entry, to.resolve(String.valueOf(entry.getFileName())));
+            }
+        }
+    }
+
+    @Override
+    public synchronized boolean delete(Path path) throws IOException {
+        final Node node = nodes.get(path);
+        if (node == null) {
+            return false;
+        }
+        if (node.entries != null && !node.entries.isEmpty()) {
+            throw new DirectoryNotEmptyException(path.toString());
+        }
+        remove(path);
+        return true;
+    }
+
+    @Override
+    public void syncDirectory(Path directory) {
+        // Memory is as durable as it gets.
+    }
+
+    @Override
+    public synchronized Closeable lock(Path path) throws IOException {
+        final Node node = nodes.containsKey(path) ? file(path) : add(path, new Node(false));
+        if (node.isLocked) {
+            throw new LockHeldException("lock is held by another user in this JVM: file=" + path);
+        }
+        node.isLocked = true;
+        return () -> {
+            synchronized (this) {
+                node.isLocked = false;
+            }
+        };
+    }
+
+    @Override
+    public String bootId() {
+        return "memory";
+    }
+
+    @Override
+    public String mountId(Path directory) {
+        return "memory";
+    }
+
+    @Override
+    public long lastModifiedMs(Path path) {
+        return 0;
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return 1L << 40;
+    }
+
+    @Override
+    public long totalBytes(Path directory) {
+        return 1L << 40;
+    }
+
+    @Override
+    public synchronized UUID newId() {
+        return new UUID(0, ++ids);
+    }
+
+    private final class Handle implements FileHandle {
+        private final Node node;
+        private final boolean isWritable;
+
+        Handle(Node node, boolean isWritable) {
+            this.node = node;
+            this.isWritable = isWritable;
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) {
+            synchronized (MemoryFileSystem.this) {
+                final int length = (int) Math.max(0, Math.min(target.remaining(), node.size - position));
+                if (length > 0) {
+                    target.put(node.bytes, (int) position, length);
+                }
+                return length;
+            }
+        }
+
+        private void requireWritable() throws IOException {
+            if (!isWritable) {
+                throw new IOException("opened for reading only");
+            }
+        }
+
+        @Override
+        public void write(ByteBuffer source, long position) throws IOException {
+            requireWritable();
+            synchronized (MemoryFileSystem.this) {
+                final int end = Math.toIntExact(position + source.remaining());
+                node.reserve(end);
+                source.get(node.bytes, (int) position, source.remaining());
+                node.size = Math.max(node.size, end);
+            }
+        }
+
+        @Override
+        public long size() {
+            synchronized (MemoryFileSystem.this) {
+                return node.size;
+            }
+        }
+
+        @Override
+        public void truncate(long size) throws IOException {
+            requireWritable();
+            synchronized (MemoryFileSystem.this) {
+                if (size < node.size) {
+                    Arrays.fill(node.bytes, (int) size, node.size, (byte) 0);
+                    node.size = (int) size;
+                }
+            }
+        }
+
+        @Override
+        public void force() {
+            // Memory is as durable as it gets.
+        }
+
+        @Override
+        public MappedFile map(int size, boolean writable) throws IOException {
+            synchronized (MemoryFileSystem.this) {
+                if (writable) {
+                    requireWritable();
+                } else if (size > node.size) {
+                    throw new IOException("the file is shorter than its mapping: size=" + node.size);
+                }
+                node.reserve(Math.max(size, mappedBytesMin));
+                node.size = Math.max(node.size, size);
+                node.mappings++;
+                mappings++;
+                return new MappedFile(ByteBuffer.wrap(node.bytes, 0, size).slice(), () -> {
+                    synchronized (MemoryFileSystem.this) {
+                        mappings--;
+                        node.released();
+                    }
+                });
+            }
+        }
+
+        @Override
+        public void close() {
+            // There is nothing to give back.
+        }
+    }
+}

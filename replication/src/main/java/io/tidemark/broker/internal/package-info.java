@@ -1,0 +1,9 @@
+/**
+ * Creates and connects a broker's agents, which the broker runs on threads and the simulator steps itself.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.broker.internal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,151 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertEquals;
+import static io.tidemark.sim.Checks.assertNotEquals;
+
+import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** What the others and their operator can do while one broker stays dead, and what is left to it when it returns. */
+final class AbsenceScenarios {
+    private static final String SIDE = "side";
+    private static final String LOG = SimClient.TOPIC + "-0";
+
+    /** The last replica moves to the free one of four brokers, which dies as soon as it has a folder for it. */
+    private static SimBroker moveToWhoDies(Scenario scenario) {
+        List<Integer> assignment = scenario.record().assignment();
+        SimBroker free = scenario.cluster.brokers().stream()
+                .filter(broker -> !assignment.contains(broker.id))
+                .findFirst()
+                .orElseThrow();
+        List<Integer> target = new ArrayList<>(assignment);
+        target.set(target.size() - 1, free.id);
+        var unused = scenario.client.client().reassign(SimClient.TOPIC, 0, target);
+        scenario.stepUntil("a folder on the target", () -> free.logs().contains(LOG));
+        Scenario.demand("L-07", !scenario.isInSync(free), "the target has nothing yet: " + scenario.record());
+        scenario.kill(free);
+        awaitGone(scenario, free);
+        return free;
+    }
+
+    private static void awaitGone(Scenario scenario, SimBroker dead) {
+        scenario.await(
+                "the end of the registration of broker " + dead.id,
+                () -> !scenario.cluster.oracle().registered().containsKey(dead.id));
+    }
+
+    /** Waits until clients are told that replicas are added on these brokers, and no others. */
+    private static void awaitTold(Scenario scenario, List<Integer> adding) {
+        SteppedClient client = scenario.client.client();
+        client.follow(SimClient.TOPIC);
+        scenario.await(
+                "clients are told of replicas that are added: " + adding,
+                () -> Stream.ofNullable(client.partitions(SimClient.TOPIC))
+                        .flatMap(List::stream)
+                        .anyMatch(told ->
+                                told.partitionEpoch() == scenario.record().partitionEpoch()
+                                        && told.adding().equals(adding)));
+    }
+
+    private static void awaitDone(Scenario scenario, String invariant, CompletableFuture<AdminReply> answer) {
+        scenario.await("an answer", answer::isDone);
+        AdminReply told = answer.join();
+        boolean isDone = told.code() == ErrorCode.NONE
+                && told.results().stream().allMatch(result -> result.code() == ErrorCode.NONE);
+        Scenario.demand(invariant, isDone, "it is done while a broker is dead: " + told);
+    }
+
+    // L-07, C-04, R=3, minIsr=2: a move waits for a dead broker. Clients see it for as long as it waits, records are
+    // committed, and a cancel needs nothing of the dead one; what it has of the partition goes when it returns.
+    void shouldShowAndCancelAMoveToADeadBroker() {
+        try (Scenario scenario = new Scenario(4, 3, 2)) {
+            scenario.commit(5);
+            List<Integer> before = scenario.record().assignment();
+            SimBroker dead = moveToWhoDies(scenario);
+            scenario.runFor(30 * Scenario.SECOND_NS);
+            scenario.commit(3);
+            awaitTold(scenario, List.of(dead.id));
+
+            awaitDone(scenario, "L-07", scenario.client.client().cancelReassignments(SimClient.TOPIC));
+            awaitTold(scenario, List.of());
+            assertEquals(before, scenario.record().assignment());
+            assertEquals(List.of(), scenario.record().target());
+            scenario.commit(3);
+
+            assertEquals(1, dead.logsOf(SimClient.TOPIC));
+            scenario.restart(dead);
+            scenario.await("what it has of the partition is gone", () -> dead.logsOf(SimClient.TOPIC) == 0);
+            scenario.end();
+        }
+    }
+
+    // L-07, L-08, R=3, minIsr=2: a move waits for a dead broker, and ends when that returns, although the broker that
+    // it moves away from is dead by then. That one deletes its log when it is back.
+    void shouldEndAMoveWhenItsTargetReturns() {
+        try (Scenario scenario = new Scenario(4, 3, 2)) {
+            scenario.commit(5);
+            SimBroker target = moveToWhoDies(scenario);
+            SimBroker left = scenario.replica(2);
+            scenario.commit(3);
+            scenario.kill(left);
+            awaitGone(scenario, left);
+            assertEquals(List.of(left.id), scenario.record().assignment().subList(2, 3));
+
+            scenario.restart(target);
+            scenario.await(
+                    "the end of the move",
+                    () -> scenario.record().target().isEmpty()
+                            && scenario.record().assignment().contains(target.id));
+            Scenario.demand("L-07", scenario.record().isr().size() == 3, "all are in sync: " + scenario.record());
+            scenario.commit(3);
+
+            assertEquals(1, left.logsOf(SimClient.TOPIC));
+            scenario.restart(left);
+            scenario.await("its log is gone", () -> left.logsOf(SimClient.TOPIC) == 0);
+            scenario.end();
+        }
+    }
+
+    // L-08, CP-03, R=3 on four brokers: a topic is deleted while one of them is dead. The others have their space back
+    // and make another topic of the name. The dead one returns later, and deletes what it has of the first.
+    void shouldDeleteATopicAndUseItsNameWhileABrokerIsDead() {
+        try (Scenario scenario = new Scenario(4, 3, 2)) {
+            SteppedClient client = scenario.client.client();
+            AdminModel model = scenario.cluster.oracle().admin();
+            var created = client.createTopic(SIDE, 4, 3, 2, false);
+            scenario.await(
+                    "each broker has three parts",
+                    () -> created.isDone()
+                            && scenario.cluster.brokers().stream().allMatch(broker -> broker.logsOf(SIDE) == 3));
+            UUID first = model.idOf(SIDE);
+            SimBroker dead = scenario.replica(0, scenario.leader());
+            scenario.kill(dead);
+            awaitGone(scenario, dead);
+
+            awaitDone(scenario, "L-08", client.deleteTopic(SIDE));
+            List<SimBroker> living = scenario.cluster.brokers().stream()
+                    .filter(broker -> broker != dead)
+                    .toList();
+            scenario.await(
+                    "the living have their space back",
+                    () -> living.stream().allMatch(broker -> broker.logsOf(SIDE) == 0));
+            var again = client.createTopic(SIDE, 2, 3, 2, false);
+            scenario.await(
+                    "another topic of the name",
+                    () -> again.isDone() && living.stream().allMatch(broker -> broker.logsOf(SIDE) == 2));
+            assertNotEquals(first, model.idOf(SIDE));
+
+            assertEquals(3, dead.logsOf(SIDE));
+            scenario.restart(dead);
+            scenario.await("the dead one has its space back too", () -> dead.logsOf(SIDE) == 0);
+            assertEquals(2, living.get(0).logsOf(SIDE));
+            scenario.end();
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertEquals;
+import static io.tidemark.sim.Checks.assertTrue;
+import static io.tidemark.sim.Scenario.SECOND_NS;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.retention.LogFacts;
+import io.tidemark.sim.History.Outcome;
+import io.tidemark.sim.History.Sent;
+
+/** What producers and consumers see: records stored once, and nothing that may be taken back. */
+final class ClientScenarios {
+    /** Ten records in one batch have more. */
+    private static final int TEN_RECORDS_BYTES = 280;
+
+    // RP-14, R=3, minIsr=1: consumers have read everything when the leader dies; the oracle asks for the end each step.
+    void shouldNotShowAnEarlierEndAfterAnElection() {
+        try (Scenario scenario = new Scenario(3, 3, 1)) {
+            SimBroker a = scenario.leader();
+            SimBroker b = scenario.replica(0, a);
+            scenario.commit(20);
+            scenario.await("all is read", () -> scenario.client.positionOf(0) == 20);
+            scenario.cluster.network().slowDown(a.machine.host, b.machine.host, 1_000_000);
+            scenario.commit(5);
+            scenario.await("all is read", () -> scenario.client.positionOf(0) == 25);
+            scenario.kill(a);
+            scenario.awaitOtherLeader(a);
+            scenario.commit(1);
+            scenario.end();
+        }
+    }
+
+    // CL-06, R=1: the leader has the batch and dies before it answers; the next process knows the producer by its log.
+    void shouldStoreABatchOnceWhenItsLeaderDiesBeforeItAnswers() {
+        try (Scenario scenario = new Scenario(3, 1, 1)) {
+            SimBroker only = scenario.leader();
+            scenario.commit(1);
+            Sent sent = scenario.send(1)[0];
+            scenario.cutClient(only);
+            scenario.await("the batch is stored", () -> scenario.log(only).end() == 2);
+            scenario.kill(only);
+            scenario.mendClient(only);
+            scenario.start(only);
+            scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
+            Scenario.demand("I-19", sent.outcome == Outcome.OK, "it is found: " + sent);
+            Scenario.demand("I-19", scenario.log(only).end() == 2, "it is stored once: " + sent);
+            scenario.commit(2);
+            scenario.end();
+            assertEquals(4, scenario.model().committedEnd());
+        }
+    }
+
+    // CL-06, KAFKA-9144's kin, R=3, minIsr=1: a batch is cut from a log whose broker leads again when it is sent again.
+    void shouldNotTakeACutBatchForAStoredOne() {
+        try (Scenario scenario = new Scenario(3, 3, 1)) {
+            SimBroker a = scenario.leader();
+            SimBroker b = scenario.replica(0, a);
+            SimBroker c = scenario.replica(0, a, b);
+            scenario.commit(2);
+            scenario.isolate(a);
+            Sent sent = scenario.send(1)[0];
+            scenario.await("the batch is stored", () -> scenario.log(a).end() == 3);
+            scenario.cutClientBothWays(b);
+            scenario.cutClientBothWays(c);
+            scenario.cutFromCoordination(a);
+            SimBroker next = scenario.awaitOtherLeader(a);
+            scenario.mend(a);
+            scenario.mendCoordination(a);
+            scenario.await("the batch is cut", () -> scenario.log(a).end() == 2);
+            scenario.awaitInSync(a, true);
+            scenario.kill(next == b ? c : b);
+            scenario.kill(next);
+            scenario.awaitLeader(a);
+            scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
+            Scenario.demand("I-19", sent.outcome == Outcome.OK, "it is stored after all: " + sent);
+            scenario.commit(1);
+            scenario.mendClient(b);
+            scenario.mendClient(c);
+            scenario.end();
+        }
+    }
+
+    private static LogFacts segments(Scenario scenario, SimBroker broker) {
+        Log log = broker.replicas().get(0).log();
+        return LogProbe.segments(
+                log, scenario.cluster.world().epochClock(broker.machine).time());
+    }
+
+    private static long bytesLeft(Scenario scenario, SimBroker broker) {
+        LogFacts segments = segments(scenario, broker);
+        return scenario.cluster.world().knobs().segmentBytes() - segments.sizeBytes(segments.segmentCount() - 1);
+    }
+
+    /** Commits until ten records need another segment, cuts the leader off, and has it store them and many more. */
+    private static void rollAtTheHighWatermark(Scenario scenario, SimBroker leader) {
+        for (long left = bytesLeft(scenario, leader); left > TEN_RECORDS_BYTES; left = bytesLeft(scenario, leader)) {
+            scenario.commit(left > 16 * 1024 ? 100 : left > 2048 ? 10 : 1);
+        }
+        long end = scenario.log(leader).end();
+        assertEquals(end, scenario.log(leader).highWatermark);
+        scenario.await("all is read", () -> scenario.client.positionOf(0) == end);
+        int before = segments(scenario, leader).segmentCount();
+        scenario.isolate(leader);
+        scenario.appendAtLeader(10);
+        LogFacts after = segments(scenario, leader);
+        assertEquals(before + 1, after.segmentCount());
+        assertEquals(end, after.baseOffset(before));
+        for (int i = 0; i < 4; i++) {
+            scenario.appendAtLeader(250);
+        }
+        assertEquals(before + 2, segments(scenario, leader).segmentCount());
+        scenario.runFor(SECOND_NS);
+        assertEquals(end, scenario.client.positionOf(0));
+        assertEquals(end, scenario.model().committedEnd());
+    }
+
+    // RP-13, KAFKA-9196, R=3, minIsr=2: the high watermark is the log end when the log rolls, and stays there over a
+    // second roll. Then another one leads, and what lies above is cut; the old leader leads again, and its log rolls
+    // in the same way. Nothing above the high watermark is read.
+    void shouldShowNothingAboveTheHighWatermarkWhenTheLogRolls() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimBroker a = scenario.leader();
+            rollAtTheHighWatermark(scenario, a);
+            long committed = scenario.model().committedEnd();
+            scenario.cutFromCoordination(a);
+            SimBroker next = scenario.awaitOtherLeader(a);
+            scenario.mend(a);
+            scenario.mendCoordination(a);
+            scenario.await("the tail is cut", () -> scenario.log(a).end() == committed);
+            scenario.awaitInSync(a, true);
+            scenario.kill(next);
+            scenario.awaitLeader(a);
+            rollAtTheHighWatermark(scenario, a);
+            scenario.mend(a);
+            scenario.end();
+        }
+    }
+
+    // CL-05, R=3, minIsr=2: a batch that is sent again is stored already, but not committed: no answer before it is.
+    void shouldNotAcknowledgeADuplicateBeforeItIsCommitted() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimBroker a = scenario.leader();
+            scenario.commit(2);
+            scenario.isolate(a);
+            Sent sent = scenario.send(1)[0];
+            scenario.await("the batch is stored", () -> scenario.log(a).end() == 3);
+            assertTrue(scenario.resetClient(a) > 0, "no connection was reset");
+            scenario.runFor(SECOND_NS);
+            Scenario.demand("I-19", scenario.log(a).end() == 3, "it is stored once: " + sent);
+            Scenario.demand("I-18", sent.outcome == Outcome.PENDING, "it is not acknowledged: " + sent);
+            scenario.mend(a);
+            scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
+            assertEquals(Outcome.OK, sent.outcome);
+            scenario.end();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.tidemark.sim;
+
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** Disks that fail, or are full. */
+final class DiskFaults implements FaultFamily {
+    private static final Call[] OTHER_CALLS = {
+        Call.OPEN, Call.MAP, Call.RENAME, Call.TRUNCATE, Call.SYNC_DIRECTORY, Call.DELETE, Call.LIST, Call.READ
+    };
+    private static final Set<Call> CHANGING =
+            EnumSet.of(Call.WRITE, Call.TRUNCATE, Call.RENAME, Call.DELETE, Call.CREATE_DIRECTORY, Call.SYNC_DIRECTORY);
+
+    private final SimCluster cluster;
+    private final Nemesis nemesis;
+
+    DiskFaults(SimCluster cluster, Nemesis nemesis) {
+        this.cluster = cluster;
+        this.nemesis = nemesis;
+    }
+
+    @Override
+    public boolean strike(Fault fault, SimBroker broker) {
+        // After a failed write or force nobody knows what the broker has lost.
+        boolean mayLose = fault.kind() != Fault.Kind.DISK_FULL;
+        if (!broker.isRunning() || (mayLose && !nemesis.leavesIntactMember(broker))) {
+            return false;
+        }
+        if (fault.kind() == Fault.Kind.ROT) {
+            return rot(fault, broker);
+        }
+        FaultyFileSystem disk = broker.disk();
+        int nth = 1 + fault.number() % 20;
+        switch (fault.kind()) {
+            case WRITE_ERROR -> {
+                disk.failNth(Call.WRITE, nth, new IOException("injected: write"));
+                nemesis.reached("write failed");
+            }
+            case FORCE_ERROR -> disk.failNth(Call.FORCE, nth, new IOException("injected: force"));
+            case CALL_ERROR -> {
+                Call call = OTHER_CALLS[fault.number() % OTHER_CALLS.length];
+                disk.failNth(call, 1 + fault.number() % 5, new IOException("injected: " + call));
+                nemesis.reached("another call of the disk failed");
+            }
+            case MAPPING_ERROR -> {
+                Call call = fault.number() % 2 == 0 ? Call.WRITE : Call.FORCE;
+                disk.failNth(call, DiskFaults::isMapped, nth, new InternalError("injected: a page cannot be had"));
+                nemesis.reached("page behind a mapping lost");
+            }
+            case READ_ONLY -> {
+                if (fault.number() % 2 == 0) {
+                    disk.fillDisk();
+                } else {
+                    CHANGING.forEach(call -> disk.failAll(call, file -> true, new IOException("injected: read-only")));
+                }
+                nemesis.later(fault.durationNs(), disk::heal);
+                nemesis.reached("disk not writable for a while");
+            }
+            default -> {
+                disk.failNth(Call.WRITE, nth, new NoSpaceException("injected: no space"));
+                nemesis.reached("disk full");
+            }
+        }
+        cluster.oracle().onDiskFault(broker);
+        return true;
+    }
+
+    /** The first batch of a closed segment changes, unless it was truncated or deleted already. */
+    private boolean rot(Fault fault, SimBroker broker) {
+        int partition = fault.number() % cluster.world().knobs().partitions();
+        Mirror mirror = cluster.oracle().mirror(broker.id, partition);
+        long offset = broker.closedOffset(partition, fault.number() / 7);
+        SeenBatch batch = offset < 0 ? null : mirror.at(offset);
+        if (batch == null || batch.base() != offset || mirror.rotten != null) {
+            return false;
+        }
+        broker.damageBatch(partition, offset);
+        mirror.rot(offset);
+        nemesis.reached("stored batch changed by itself");
+        return true;
+    }
+
+    private static boolean isMapped(Path file) {
+        return file.toString().endsWith(".log");
+    }
+
+    /** Ends the faults of a disk. */
+    static void heal(FaultyFileSystem disk) {
+        disk.crashAt(Long.MAX_VALUE / 2);
+        disk.heal();
+    }
+}

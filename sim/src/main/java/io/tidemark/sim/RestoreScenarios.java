@@ -1,0 +1,91 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertNull;
+import static io.tidemark.sim.Scenario.SECOND_NS;
+
+import java.util.function.Consumer;
+
+/** F49, C-09: the coordination store is rolled back to an earlier revision. */
+final class RestoreScenarios {
+    void shouldRejectAStoreWithAnOlderIsr() {
+        rollBackAfter(scenario -> {
+            SimBroker stale = scenario.replica(0, scenario.leader(), scenario.controller());
+            scenario.kill(stale);
+            scenario.awaitInSync(stale, false);
+        });
+    }
+
+    void shouldRejectAStoreWithAnOlderRetention() {
+        rollBackAfter(scenario -> scenario.alter("retention.ms", "-1"));
+    }
+
+    void shouldRejectAStoreThatLacksATopic() {
+        rollBackAfter(scenario ->
+                scenario.await("created", scenario.client.client().createTopic("later", 1, 3, 2, false)::isDone));
+    }
+
+    void shouldStopWhenTheStoreIsRolledBackUnderALiveSession() {
+        try (Scenario scenario = new Scenario(1, 1, 1)) {
+            StoreBackup backup = StoreBackup.of(scenario.cluster);
+            scenario.alter("retention.ms", "-1");
+            scenario.commit(5);
+            scenario.runFor(SECOND_NS);
+            StoreBackup current = rollBack(scenario, backup);
+
+            scenario.runFor(31 * SECOND_NS);
+
+            Scenario.demand("C-09", scenario.leader().hasGivenUp(), "the broker stops");
+            recover(scenario, current);
+        }
+    }
+
+    void shouldRejectAnOlderStoreAmongOtherFaults() {
+        for (long seed = 1; seed <= 2; seed++) {
+            assertNull(
+                    SimRun.of(seed, "ROLL_BACK_STORE KILL_LEADER LOSE_ANSWER MOVE", false)
+                            .run()
+                            .violation(),
+                    "seed=" + seed);
+        }
+    }
+
+    /** Every broker that saw the change is killed, and must reject a backup from before it. */
+    private static void rollBackAfter(Consumer<Scenario> change) {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            scenario.commit(5);
+            StoreBackup backup = StoreBackup.of(scenario.cluster);
+            change.accept(scenario);
+            scenario.commit(5);
+            scenario.runFor(SECOND_NS);
+            var running = scenario.cluster.brokers().stream()
+                    .filter(SimBroker::isRunning)
+                    .toList();
+            running.forEach(scenario::kill);
+            scenario.await(
+                    "sessions end", () -> scenario.cluster.oracle().registered().isEmpty());
+            StoreBackup current = rollBack(scenario, backup);
+
+            running.forEach(scenario::start);
+            scenario.stepUntil("all stop", () -> {
+                Scenario.demand("C-09", scenario.cluster.oracle().registered().isEmpty(), "no broker registers");
+                return running.stream().allMatch(SimBroker::hasGivenUp);
+            });
+
+            recover(scenario, current);
+        }
+    }
+
+    private static StoreBackup rollBack(Scenario scenario, StoreBackup backup) {
+        StoreBackup current = StoreBackup.of(scenario.cluster);
+        scenario.cluster.oracle().failures().isStoreRolledBack = true;
+        backup.restore(scenario.cluster);
+        return current;
+    }
+
+    private static void recover(Scenario scenario, StoreBackup current) {
+        scenario.cluster.brokers().stream().filter(SimBroker::isRunning).forEach(scenario::kill);
+        current.restore(scenario.cluster);
+        scenario.cluster.oracle().failures().isStoreRolledBack = false;
+        scenario.end();
+    }
+}

@@ -1,0 +1,61 @@
+package io.tidemark.sim;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Lists and runs the scripted scenarios: the methods of {@link #GROUPS} whose names start with {@code should}. */
+final class Scenarios {
+    static final List<Class<?>> GROUPS = List.of(
+            AbsenceScenarios.class,
+            CaseScenarios.class,
+            ClientScenarios.class,
+            ControlScenarios.class,
+            CorruptionScenarios.class,
+            DiskScenarios.class,
+            ElectionScenarios.class,
+            EpochScenarios.class,
+            IsrScenarios.class,
+            MoveScenarios.class,
+            OutageScenarios.class,
+            PowerScenarios.class,
+            RestoreScenarios.class,
+            StallScenarios.class);
+
+    private static final Map<String, Method> BY_NAME = GROUPS.stream()
+            .flatMap(group -> Arrays.stream(group.getDeclaredMethods()))
+            .filter(method -> method.getName().startsWith("should"))
+            .collect(Collectors.toMap(Method::getName, method -> method));
+
+    private Scenarios() {}
+
+    static List<String> names() {
+        return BY_NAME.keySet().stream().sorted().toList();
+    }
+
+    /**
+     * Runs a scenario.
+     *
+     * @throws SimViolation if an invariant is violated
+     * @throws AssertionError if the scenario fails in any other way
+     */
+    static void run(String name) {
+        Method method = BY_NAME.get(name);
+        if (method == null) {
+            throw new IllegalArgumentException("unknown scenario: " + name);
+        }
+        try {
+            method.invoke(method.getDeclaringClass().getDeclaredConstructor().newInstance());
+        } catch (InvocationTargetException e) {
+            if (e.getCause() instanceof SimViolation violation) {
+                throw new SimViolation(violation.invariant(), "violated in " + name, violation);
+            }
+            throw new AssertionError(name + " failed: " + e.getCause(), e);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot run scenario " + name, e);
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package io.tidemark.sim;
+
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.UUID;
+
+/**
+ * The disk of a machine as one process sees it: the faulty file system, with ids that the seed gives. It may ignore the
+ * case of letters, in which the names of two logs may differ (F23); all other names are in small letters.
+ */
+final class SimDisk implements FileSystem {
+    /** The year 2100: files are never old, whatever a machine's clock says, so that no record expires by age. */
+    private static final long MODIFIED_MS = 4_102_444_800_000L;
+
+    private final FaultyFileSystem disk;
+    private final SplittableRandom random;
+    private final boolean ignoresCase;
+    private final Sometimes sometimes;
+
+    SimDisk(FaultyFileSystem disk, SplittableRandom random, boolean ignoresCase, Sometimes sometimes) {
+        this.disk = disk;
+        this.random = random;
+        this.ignoresCase = ignoresCase;
+        this.sometimes = sometimes;
+    }
+
+    /** The path under which the disk has what is asked for, if it has it under another one. */
+    private Path own(Path path) {
+        Path parent = path.getParent();
+        if (!ignoresCase || parent == null || disk.exists(path)) {
+            return path;
+        }
+        String name = String.valueOf(path.getFileName());
+        String small = name.toLowerCase(Locale.ROOT);
+        Path folder = own(parent);
+        Path other = folder.resolve(small.equals(name) ? name.toUpperCase(Locale.ROOT) : small);
+        if (!disk.exists(other)) {
+            return folder.resolve(name);
+        }
+        sometimes.reached("name taken for another one by a disk");
+        return other;
+    }
+
+    /** Makes everything that is in a folder durable: it is what a power failure left. */
+    static void settle(FaultyFileSystem disk, Path folder) throws IOException {
+        if (!disk.exists(folder)) {
+            return;
+        }
+        disk.createDirectories(folder);
+        for (Path entry : disk.list(folder)) {
+            if (disk.isDirectory(entry)) {
+                settle(disk, entry);
+            } else {
+                try (FileHandle file = disk.open(entry, OpenMode.WRITE)) {
+                    file.force();
+                }
+            }
+        }
+        disk.syncDirectory(folder);
+    }
+
+    @Override
+    public FileHandle open(Path path, OpenMode mode) throws IOException {
+        return disk.open(own(path), mode);
+    }
+
+    @Override
+    public boolean exists(Path path) {
+        return disk.exists(own(path));
+    }
+
+    @Override
+    public boolean isSymbolicLink(Path path) {
+        return false;
+    }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(own(path));
+    }
+
+    @Override
+    public long sizeOf(Path path) throws IOException {
+        return disk.sizeOf(own(path));
+    }
+
+    @Override
+    public List<Path> list(Path directory) throws IOException {
+        // Files in memory are listed in the order of their names.
+        return disk.list(own(directory));
+    }
+
+    @Override
+    public void createDirectories(Path directory) throws IOException {
+        disk.createDirectories(own(directory));
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        disk.rename(own(from), own(to));
+    }
+
+    @Override
+    public boolean delete(Path path) throws IOException {
+        return disk.delete(own(path));
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+        disk.syncDirectory(own(directory));
+    }
+
+    @Override
+    public Closeable lock(Path path) throws IOException {
+        return disk.lock(own(path));
+    }
+
+    @Override
+    public String bootId() {
+        return disk.bootId();
+    }
+
+    @Override
+    public String mountId(Path directory) {
+        return disk.mountId(directory);
+    }
+
+    @Override
+    public long lastModifiedMs(Path path) {
+        return MODIFIED_MS;
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return disk.usableBytes(directory);
+    }
+
+    @Override
+    public long totalBytes(Path directory) {
+        return disk.totalBytes(directory);
+    }
+
+    @Override
+    public UUID newId() {
+        return new UUID(random.nextLong(), random.nextLong());
+    }
+}
