@@ -410,7 +410,7 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- Brokers say in their first line which version they are. -->
+                <!-- Brokers log their version at startup. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
@@ -468,7 +468,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <!-- Texts are put together by plain code: linking each place at its first use would cost a fail-over milliseconds. -->
+            <!-- Linking an invokedynamic concatenation on first use would add milliseconds to a failover. -->
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>

@@ -64,34 +64,47 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-log-storage</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-coordination-api</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jcstress</groupId>
-      <artifactId>jcstress-core</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- A profile, so that the launcher's build neither needs nor downloads these. -->
+      <id>test-dependencies</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-log-storage</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-coordination-api</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.openjdk.jcstress</groupId>
+          <artifactId>jcstress-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
   <build>
     <plugins>
       <plugin>
@@ -186,7 +199,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <!-- Exported packages only. Uses the class path, because the module descriptor does not require Netty. -->
+          <!-- The API only. Uses the class path, because the module descriptor does not require Netty. -->
           <legacyMode>true</legacyMode>
           <additionalOptions>
             <additionalOption>-sourcepath '${project.build.sourceDirectory}${path.separator}${project.build.directory}/generated-sources/sbe'</additionalOption>
@@ -195,7 +208,7 @@
             <sourceFileInclude>io/tidemark/broker/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/client/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/migration/*.java</sourceFileInclude>
-            <sourceFileInclude>io/tidemark/wire/*.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/wire/ErrorCode.java</sourceFileInclude>
           </sourceFileIncludes>
         </configuration>
       </plugin>

@@ -113,6 +113,7 @@ class LauncherTest {
         assertEquals(0, first.exitCode(), first.output());
         assertTrue(first.output().startsWith("tidemark: building the jars (the first time"), first.output());
         assertTrue(first.output().contains("mvn: -q -B -ntp -Dstyle.color=never package -Dminimal"), first.output());
+        assertTrue(first.output().contains(" -Dmaven.test.skip "), first.output());
         assertTrue(first.output().contains("-pl tools -am\n"), first.output());
         Launched second = launch(project.resolve("tidemark"), Map.of(), "topic", "list");
         assertEquals(
