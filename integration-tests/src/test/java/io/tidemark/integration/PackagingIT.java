@@ -135,6 +135,22 @@ final class PackagingIT {
         run(List.of(cli.toString(), "demo", "--coordination", "local", "--records", "1000", "--kill", "none"));
     }
 
+    /** In this scenario a log fails, which is logged through both SLF4J and System.Logger. */
+    @Test
+    void shouldKillAMutantQuietlyWithoutTestJars() throws Exception {
+        String output = run(List.of(cli.toString(), "simulate", "--mutant", "force-tried-again"));
+
+        assertEquals(
+                2, output.lines().filter(line -> !line.startsWith("Picked up ")).count(), output);
+        assertTrue(output.contains("mutants 1, killed 1"), output);
+        try (Stream<Path> jars = Files.list(cli.toRealPath().resolveSibling("../lib"))) {
+            assertEquals(
+                    List.of(),
+                    jars.filter(jar -> jar.getFileName().toString().matches("junit.*|.*-tests.jar"))
+                            .toList());
+        }
+    }
+
     @Test
     void shouldKeepNettyNamesOutOfTheReplicationJar() throws IOException {
         try (ZipFile jar = jar("replication", "")) {
@@ -160,6 +176,7 @@ final class PackagingIT {
                 ZipFile javadoc = jar(module, "-javadoc")) {
             assertNotNull(sources.getEntry(type + ".java"));
             assertTrue(javadoc.stream().anyMatch(entry -> entry.getName().endsWith(type + ".html")));
+            assertTrue(javadoc.stream().noneMatch(entry -> entry.getName().matches(".*/(internal|core|fake)/.*")));
         }
     }
 

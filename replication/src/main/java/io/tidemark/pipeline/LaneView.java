@@ -12,20 +12,19 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a lane holds of each partition, as plain values for those who judge it between two steps. */
+/** The simulator's read-only view of a lane. Use it only between steps of the lane. */
 public final class LaneView {
     private LaneView() {}
 
     /**
-     * One replica as its lane has it now.
+     * A snapshot of one replica.
      *
      * @param role NONE, LEADER or FOLLOWER
-     * @param leaderEpoch epoch of the record that gave the role, -1 without one
-     * @param partitionEpoch number of the record by which it goes, -1 without one
-     * @param epochStartOffset end of the log when this epoch of the leader began, -1 if it does not lead
-     * @param incarnation of this broker, by the same record
-     * @param isProposing whether a change of the ISR is under way
-     * @param endForClients what clients would be told as the partition's end, -1 if nothing
+     * @param leaderEpoch -1 without a partition state
+     * @param partitionEpoch -1 without a partition state
+     * @param epochStartOffset -1 unless it leads
+     * @param isProposing whether an ISR change is in flight
+     * @param endForClients the end offset visible to clients, or -1
      */
     public record ReplicaView(
             UUID topicId,
@@ -43,7 +42,7 @@ public final class LaneView {
             long endForClients,
             Log log) {}
 
-    /** All replicas of a lane; empty if it does not run. */
+    /** Returns an empty list if the lane is not running. */
     public static List<ReplicaView> of(LaneAgent agent) {
         Lane lane = agent.lane();
         List<ReplicaView> all = new ArrayList<>();
@@ -53,7 +52,6 @@ public final class LaneView {
         return all;
     }
 
-    /** Adds the replicas of one topic that a lane has. */
     public static void addTo(List<ReplicaView> some, LaneAgent agent, UUID topicId) {
         Lane lane = agent.lane();
         if (lane != null) {
@@ -65,13 +63,12 @@ public final class LaneView {
         }
     }
 
-    /** Why the lane failed as a whole, null if it did not. */
+    /** Returns the cause of the lane's failure, or null. */
     public static @Nullable Throwable fenceCause(LaneAgent agent) {
         Lane lane = agent.lane();
         return lane == null ? null : lane.fenceCause();
     }
 
-    /** Tells the name and the log of each partition whose log works no more. */
     public static void forEachFailed(LaneAgent agent, BiConsumer<PartitionId, Log> action) {
         Lane lane = agent.lane();
         if (lane != null) {
@@ -83,13 +80,13 @@ public final class LaneView {
         }
     }
 
-    /** The epoch in which a lane has a partition; -1 if it has none there. */
+    /** Returns -1 if the lane does not have the partition. */
     public static int epochOf(LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
         LanePartition partition = find(agent, topicIdHigh, topicIdLow, number);
         return partition == null ? -1 : partition.leaderEpoch();
     }
 
-    /** The incarnation under which a partition's leader knows a broker; -1 if it knows none, or the lane leads not. */
+    /** Returns the broker's incarnation as the leader knows it; -1 if unknown or if the lane does not lead. */
     public static long knownIncarnationOf(int broker, LaneAgent agent, long topicIdHigh, long topicIdLow, int number) {
         LanePartition partition = find(agent, topicIdHigh, topicIdLow, number);
         PartitionLeader leader = partition == null ? null : partition.leader;

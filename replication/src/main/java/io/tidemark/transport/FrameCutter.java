@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Cuts a simulated connection's bytes into frames by the production's own assembler. */
+/** The simulator's entry point to the frame assembler: splits a byte stream into frames. */
 public final class FrameCutter {
     private final FrameAssembler assembler;
 
@@ -23,12 +23,11 @@ public final class FrameCutter {
         });
     }
 
-    /** Takes the next bytes of the stream. */
     public void onBytes(byte[] bytes) {
         assembler.onBytes(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    /** Hands over what was kept while frames were not taken. */
+    /** Delivers the frames buffered while the receiver was paused. */
     public void resume() {
         assembler.resume();
     }

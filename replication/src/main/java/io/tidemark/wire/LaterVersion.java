@@ -8,8 +8,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 
 /**
- * Writes messages as a later version of the schema would have them: with more fields at the end of each block, and more
- * behind everything. What is added is random.
+ * Rewrites messages as a later schema version might, with random bytes after each block and at the end. The simulator
+ * uses it to test forward compatibility.
  */
 public final class LaterVersion {
     private static final int MORE_BYTES_MAX = 9;
@@ -26,20 +26,12 @@ public final class LaterVersion {
         this.random = random;
     }
 
-    /**
-     * Rewrites a message.
-     *
-     * @param source that holds it
-     * @param index of the message header
-     * @param length with the message header
-     * @param random chooses what is added
-     * @return the longer message with its message header
-     */
+    /** Returns the extended message. Both the input range and the result include the message header. */
     public static byte[] of(DirectBuffer source, int index, int length, SplittableRandom random) {
         LaterVersion later = new LaterVersion(source, index, random);
         later.putMessage();
         if (later.from != index + length) {
-            throw new IllegalArgumentException("no whole message: length=" + length);
+            throw new IllegalArgumentException("incomplete message: length=" + length);
         }
         byte[] message = new byte[later.to];
         later.target.getBytes(0, message);

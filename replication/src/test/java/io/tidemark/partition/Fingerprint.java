@@ -9,10 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A number for everything that some objects hold, down to their last field, so that two states that only differ in how
- * they came about are one. Times count by how long ago they are, and a long time is a long time.
- */
+/** Hashes every field of an object graph, so that a model checker can recognize a state it has visited. */
 public final class Fingerprint {
     private static final long PRIME = 0x9e3779b97f4a7c15L;
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
@@ -26,13 +23,7 @@ public final class Fingerprint {
         this.lagNs = lagNs;
     }
 
-    /**
-     * The number.
-     *
-     * @param nowNs the time against which times are counted
-     * @param lagNs half of what counts as a long time
-     * @param all what is looked at
-     */
+    /** Timestamps are hashed as their age at {@code nowNs}, capped at twice {@code lagNs}. */
     public static long of(long nowNs, long lagNs, @Nullable Object... all) {
         Fingerprint fingerprint = new Fingerprint(nowNs, lagNs);
         for (Object one : all) {

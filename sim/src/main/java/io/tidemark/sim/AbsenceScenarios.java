@@ -12,12 +12,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** What the others and their operator can do while one broker stays dead, and what is left to it when it returns. */
+/** Administration while a broker is down, and that broker's cleanup when it returns. */
 final class AbsenceScenarios {
     private static final String SIDE = "side";
     private static final String LOG = SimClient.TOPIC + "-0";
 
-    /** The last replica moves to the free one of four brokers, which dies as soon as it has a folder for it. */
+    /** Reassigns the last replica to the spare broker, which dies as soon as it has created the log directory. */
     private static SimBroker moveToWhoDies(Scenario scenario) {
         List<Integer> assignment = scenario.record().assignment();
         SimBroker free = scenario.cluster.brokers().stream()
@@ -27,7 +27,7 @@ final class AbsenceScenarios {
         List<Integer> target = new ArrayList<>(assignment);
         target.set(target.size() - 1, free.id);
         var unused = scenario.client.client().reassign(SimClient.TOPIC, 0, target);
-        scenario.stepUntil("a folder on the target", () -> free.logs().contains(LOG));
+        scenario.stepUntil("a directory on the target", () -> free.logs().contains(LOG));
         Scenario.demand("L-07", !scenario.isInSync(free), "the target has nothing yet: " + scenario.record());
         scenario.kill(free);
         awaitGone(scenario, free);
@@ -40,29 +40,28 @@ final class AbsenceScenarios {
                 () -> !scenario.cluster.oracle().registered().containsKey(dead.id));
     }
 
-    /** Waits until clients are told that replicas are added on these brokers, and no others. */
-    private static void awaitTold(Scenario scenario, List<Integer> adding) {
+    private static void awaitAddingReplicas(Scenario scenario, List<Integer> adding) {
         SteppedClient client = scenario.client.client();
         client.follow(SimClient.TOPIC);
         scenario.await(
                 "clients are told of replicas that are added: " + adding,
                 () -> Stream.ofNullable(client.partitions(SimClient.TOPIC))
                         .flatMap(List::stream)
-                        .anyMatch(told ->
-                                told.partitionEpoch() == scenario.record().partitionEpoch()
-                                        && told.adding().equals(adding)));
+                        .anyMatch(reported ->
+                                reported.partitionEpoch() == scenario.record().partitionEpoch()
+                                        && reported.adding().equals(adding)));
     }
 
-    private static void awaitDone(Scenario scenario, String invariant, CompletableFuture<AdminReply> answer) {
-        scenario.await("an answer", answer::isDone);
-        AdminReply told = answer.join();
-        boolean isDone = told.code() == ErrorCode.NONE
-                && told.results().stream().allMatch(result -> result.code() == ErrorCode.NONE);
-        Scenario.demand(invariant, isDone, "it is done while a broker is dead: " + told);
+    private static void awaitDone(Scenario scenario, String invariant, CompletableFuture<AdminReply> reply) {
+        scenario.await("an reply", reply::isDone);
+        AdminReply reported = reply.join();
+        boolean isDone = reported.code() == ErrorCode.NONE
+                && reported.results().stream().allMatch(result -> result.code() == ErrorCode.NONE);
+        Scenario.demand(invariant, isDone, "it is done while a broker is dead: " + reported);
     }
 
-    // L-07, C-04, R=3, minIsr=2: a move waits for a dead broker. Clients see it for as long as it waits, records are
-    // committed, and a cancel needs nothing of the dead one; what it has of the partition goes when it returns.
+    // L-07, C-04: a reassignment to a dead broker stays visible, does not block commits, and can be cancelled. The
+    // broker deletes its copy when it returns.
     void shouldShowAndCancelAMoveToADeadBroker() {
         try (Scenario scenario = new Scenario(4, 3, 2)) {
             scenario.commit(5);
@@ -70,10 +69,10 @@ final class AbsenceScenarios {
             SimBroker dead = moveToWhoDies(scenario);
             scenario.runFor(30 * Scenario.SECOND_NS);
             scenario.commit(3);
-            awaitTold(scenario, List.of(dead.id));
+            awaitAddingReplicas(scenario, List.of(dead.id));
 
             awaitDone(scenario, "L-07", scenario.client.client().cancelReassignments(SimClient.TOPIC));
-            awaitTold(scenario, List.of());
+            awaitAddingReplicas(scenario, List.of());
             assertEquals(before, scenario.record().assignment());
             assertEquals(List.of(), scenario.record().target());
             scenario.commit(3);
@@ -85,8 +84,8 @@ final class AbsenceScenarios {
         }
     }
 
-    // L-07, L-08, R=3, minIsr=2: a move waits for a dead broker, and ends when that returns, although the broker that
-    // it moves away from is dead by then. That one deletes its log when it is back.
+    // L-07, L-08: the reassignment completes even though the source broker is dead by then. The source deletes its log
+    // when it returns.
     void shouldEndAMoveWhenItsTargetReturns() {
         try (Scenario scenario = new Scenario(4, 3, 2)) {
             scenario.commit(5);
@@ -112,8 +111,7 @@ final class AbsenceScenarios {
         }
     }
 
-    // L-08, CP-03, R=3 on four brokers: a topic is deleted while one of them is dead. The others have their space back
-    // and make another topic of the name. The dead one returns later, and deletes what it has of the first.
+    // L-08, CP-03: the live brokers free the space and recreate the topic. The dead one deletes its old logs later.
     void shouldDeleteATopicAndUseItsNameWhileABrokerIsDead() {
         try (Scenario scenario = new Scenario(4, 3, 2)) {
             SteppedClient client = scenario.client.client();
@@ -133,7 +131,7 @@ final class AbsenceScenarios {
                     .filter(broker -> broker != dead)
                     .toList();
             scenario.await(
-                    "the living have their space back",
+                    "the live brokers have their space back",
                     () -> living.stream().allMatch(broker -> broker.logsOf(SIDE) == 0));
             var again = client.createTopic(SIDE, 2, 3, 2, false);
             scenario.await(

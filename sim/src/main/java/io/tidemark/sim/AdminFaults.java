@@ -12,13 +12,12 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Administration at random, while everything else goes on: the loaded topic is moved and configured, others are made,
- * changed, deleted and made again. Nobody waits for an answer before the next wish; what an answer says is not judged,
- * what the store and the brokers hold is ({@link AdminModel}).
+ * Sends random, overlapping admin requests: reassigns and alters the topic under load, and creates, alters and deletes
+ * others. {@link AdminModel} checks the resulting state; the replies are not checked.
  */
 final class AdminFaults implements FaultFamily {
     private static final List<String> OTHER_TOPICS = List.of("side", "other");
-    /** One is taken for the loaded topic by a disk that ignores case; the other is as long as a name may be. */
+    /** One collides with the topic under load on a case-insensitive disk; the other has the maximum length. */
     private static final List<String> ODD_TOPICS =
             List.of(SimClient.TOPIC.toUpperCase(Locale.ROOT), "o".repeat(TopicCreation.NAME_LENGTH_MAX));
 
@@ -32,12 +31,12 @@ final class AdminFaults implements FaultFamily {
         this.topics = cluster.world().knobs().ignoresCase() ? ODD_TOPICS : OTHER_TOPICS;
     }
 
-    /** Whether there is a topic that no broker has a place for, because of its name. */
+    /** Returns whether a topic exists whose name the brokers' disks cannot store. */
     static boolean hasRejectedTopic(SimCluster cluster) {
-        return cluster.oracle().admin().lives(ODD_TOPICS.get(0));
+        return cluster.oracle().admin().exists(ODD_TOPICS.get(0));
     }
 
-    /** An operator deletes a topic that no broker has a place for; false if there is none. */
+    /** Deletes a topic whose name the disks cannot store; returns false if there is none. */
     static boolean deleteRejectedTopic(SimCluster cluster) {
         if (!hasRejectedTopic(cluster)) {
             return false;
@@ -47,28 +46,30 @@ final class AdminFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         SteppedClient client =
                 cluster.clients().get(fault.number() % cluster.clientCount()).client();
-        // Half of the wishes are for the topic that is loaded.
+        // Half of the requests target the topic under load.
         String topic = topics.get(fault.number() / 7 % topics.size());
-        boolean lives = cluster.oracle().admin().lives(topic);
+        boolean lives = cluster.oracle().admin().exists(topic);
         String any = fault.number() % 2 == 0 && lives ? topic : SimClient.TOPIC;
         switch (fault.kind()) {
-            case MOVE -> hear(client, client.reassign(any, partition(fault, any), target(fault)));
+            case MOVE -> traceReply(client, client.reassign(any, partition(fault, any), target(fault)));
             case CANCEL_MOVES -> {
-                hear(client, client.reassign(any, partition(fault, any), target(fault)));
-                hear(client, client.cancelReassignments(any));
+                traceReply(client, client.reassign(any, partition(fault, any), target(fault)));
+                traceReply(client, client.cancelReassignments(any));
             }
-            case ELECT_PREFERRED -> hear(client, client.electPreferred(any));
+            case ELECT_PREFERRED -> traceReply(client, client.electPreferred(any));
             case ALTER_TOPIC ->
-                hear(client, client.alterTopic(any, Map.of("min.isr", Integer.toString(1 + fault.number() / 2 % 3))));
+                traceReply(
+                        client,
+                        client.alterTopic(any, Map.of("min.isr", Integer.toString(1 + fault.number() / 2 % 3))));
             case MAKE_TOPIC -> make(client, topic, fault);
             case DELETE_TOPIC -> {
                 if (!lives) {
                     make(client, topic, fault);
                 }
-                hear(client, client.deleteTopic(topic));
+                traceReply(client, client.deleteTopic(topic));
                 if (fault.number() % 3 != 0) {
                     make(client, topic, fault);
                 }
@@ -81,13 +82,13 @@ final class AdminFaults implements FaultFamily {
     private void make(SteppedClient client, String topic, Fault fault) {
         Knobs knobs = cluster.world().knobs();
         int partitions = 1 + fault.number() % PARTITIONS_MAX;
-        if (cluster.oracle().admin().lives(topic)) {
-            hear(
+        if (cluster.oracle().admin().exists(topic)) {
+            traceReply(
                     client,
                     client.addPartitions(
                             topic, Math.max(partitions, cluster.oracle().admin().partitions(topic) + 1)));
         } else {
-            hear(
+            traceReply(
                     client,
                     client.createTopic(topic, partitions, knobs.replicationFactor(), knobs.minIsr(), knobs.fsynced()));
         }
@@ -100,7 +101,7 @@ final class AdminFaults implements FaultFamily {
         return fault.number() / 3 % Math.max(1, partitions);
     }
 
-    /** Brokers in an order of their own; as many as before, or one more or less. */
+    /** Returns a shuffled assignment whose size differs from the replication factor by at most one. */
     private List<Integer> target(Fault fault) {
         Knobs knobs = cluster.world().knobs();
         List<Integer> ids = new ArrayList<>();
@@ -112,14 +113,14 @@ final class AdminFaults implements FaultFamily {
         return List.copyOf(ids.subList(0, Math.min(Math.max(count, knobs.minIsr()), knobs.brokers())));
     }
 
-    /** The answer is part of the trace, so that two runs of one seed must give the same one. */
-    private <T> void hear(SteppedClient client, CompletableFuture<T> answer) {
-        cluster.oracle().admin().wished(client, answer);
-        var unused = answer.whenComplete((value, failure) -> {
+    /** Adds the reply to the trace, so that the determinism check covers it. */
+    private <T> void traceReply(SteppedClient client, CompletableFuture<T> reply) {
+        cluster.oracle().admin().onRequest(client, reply);
+        var unused = reply.whenComplete((value, failure) -> {
             if (failure != null) {
-                cluster.world().trace().line("ADMIN refused: " + failure.getMessage());
-            } else if (value instanceof AdminReply reply) {
-                cluster.world().trace().line("ADMIN " + reply.code() + " " + reply.results());
+                cluster.world().trace().line("ADMIN rejected: " + failure.getMessage());
+            } else if (value instanceof AdminReply admin) {
+                cluster.world().trace().line("ADMIN " + admin.code() + " " + admin.results());
             }
         });
     }

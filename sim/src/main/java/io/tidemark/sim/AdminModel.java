@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is true of the topics as such, while administration at random creates, changes, moves and deletes them: by the
- * store alone (C-03, C-04), and at rest also by what the brokers hold (L-07, L-08, L-09, L-10).
+ * Models the topics under random admin requests. Checks the store after every change (C-03, C-04), and the brokers'
+ * replicas once the cluster has converged (L-07, L-08, L-09, L-10).
  */
 final class AdminModel {
     private static final String TOPICS = "/brokers/topics/";
@@ -23,50 +23,45 @@ final class AdminModel {
     private static final String TOMBSTONES = "/brokers/tombstones/";
 
     private final Sometimes sometimes;
-    /** Topics that live, by name. */
     private final Map<String, SeenTopic> topics = new TreeMap<>();
-    /** Names that were used, with the id of their last topic. */
+    /** The latest topic id of every name ever used. */
     private final Map<String, String> lastIds = new TreeMap<>();
-    /** Records of partitions by topic id and number. */
+    /** Partition states by topic id and partition. */
     private final Map<String, Map<Integer, SeenRecord>> records = new TreeMap<>();
 
     private @Nullable UUID loadedId;
     private final Set<String> deleted = new HashSet<>();
     private final Set<String> touched = new HashSet<>();
 
-    private final List<Wish> wishes = new ArrayList<>();
+    private final List<PendingRequest> pendingRequests = new ArrayList<>();
 
-    /** A change that a client asked for. */
-    private record Wish(SteppedClient client, CompletableFuture<?> answer) {}
+    private record PendingRequest(SteppedClient client, CompletableFuture<?> reply) {}
 
     AdminModel(Sometimes sometimes) {
         this.sometimes = sometimes;
     }
 
-    /** A topic as the store has it. */
     private record SeenTopic(String id, int partitions, int minIsr) {}
 
-    /** Whether somebody made a topic of this name that lives. */
-    boolean lives(String name) {
+    boolean exists(String name) {
         return topics.containsKey(name);
     }
 
-    /** The id of a topic that lives. */
     UUID idOf(String name) {
         SeenTopic topic = topics.get(name);
         if (topic == null) {
-            throw new IllegalStateException("the topic does not live: topic=" + name);
+            throw new IllegalStateException("the topic does not exist: topic=" + name);
         }
         return UUID.fromString(topic.id);
     }
 
-    /** The id of the topic that is loaded, null if it does not live. Asked for at every step. */
+    /** Returns the id of the topic under load, or null if it does not exist. Called in every step. */
     @Nullable
     UUID loadedId() {
         return loadedId;
     }
 
-    private void noteLoaded() {
+    private void updateLoaded() {
         SeenTopic topic = topics.get(SimClient.TOPIC);
         loadedId = topic == null ? null : UUID.fromString(topic.id);
     }
@@ -76,11 +71,7 @@ final class AdminModel {
         return topic == null ? 0 : topic.partitions;
     }
 
-    /**
-     * Notes a value.
-     *
-     * @param rules whether the record of a partition is judged here, since nobody else does
-     */
+    /** Records a stored value. If {@code rules} is set, also checks it as a partition state. */
     void put(String path, String text, Map<Integer, SeenBroker> registered, boolean rules) {
         if (path.startsWith(TOMBSTONES)) {
             if (deleted.add(path.substring(TOMBSTONES.length()))) {
@@ -103,7 +94,7 @@ final class AdminModel {
             }
         } else if (path.startsWith(TOPICS) && path.endsWith(TOPIC)) {
             topics.remove(nameOfKey(path));
-            noteLoaded();
+            updateLoaded();
         }
     }
 
@@ -115,7 +106,7 @@ final class AdminModel {
         SeenTopic before = topics.get(name);
         if (object.get("deletedTopicId") instanceof String id) {
             if (before != null && !before.id.equals(id)) {
-                throw new SimViolation("C-03", "another topic was deleted: name=" + name + ", lived=" + before.id);
+                throw new SimViolation("C-03", "another topic was deleted: name=" + name + ", existingId=" + before.id);
             }
             topics.remove(name);
         } else {
@@ -123,20 +114,20 @@ final class AdminModel {
                     Json.number(object, "minIsr"));
             if (before != null && (!before.id.equals(next.id) || next.partitions < before.partitions)) {
                 throw new SimViolation(
-                        "C-03", "a topic took another's place: name=" + name + ", before=" + before + ", now=" + next);
+                        "C-03", "a topic was overwritten: name=" + name + ", before=" + before + ", now=" + next);
             }
             if (before == null && lastIds.containsKey(name)) {
                 sometimes.reached("topic created again");
             } else if (before != null && next.partitions > before.partitions) {
                 sometimes.reached("partitions added");
             } else if (before != null && next.minIsr != before.minIsr) {
-                sometimes.reached("minimum of the ISR changed");
+                sometimes.reached("min ISR changed");
             }
             lastIds.put(name, next.id);
             topics.put(name, next);
         }
         touched.add(name);
-        noteLoaded();
+        updateLoaded();
     }
 
     private void onRecord(
@@ -155,7 +146,7 @@ final class AdminModel {
         }
     }
 
-    /** Judges what several values say together: to be called when all of one transaction are noted. */
+    /** Checks the rules that span several keys. Call after all changes of a transaction are recorded. */
     void settle() {
         for (String name : touched) {
             SeenTopic topic = topics.get(name);
@@ -163,24 +154,22 @@ final class AdminModel {
                 continue;
             }
             if (deleted.contains(topic.id)) {
-                throw new SimViolation("C-03", "a deleted topic lives: name=" + name + ", topicId=" + topic.id);
+                throw new SimViolation("C-03", "a deleted topic exists: name=" + name + ", topicId=" + topic.id);
             }
             for (int i = 0; i < topic.partitions; i++) {
                 if (!records.getOrDefault(topic.id, Map.of()).containsKey(i)) {
                     throw new SimViolation(
-                            "C-03", "a topic was seen half made: name=" + name + ", " + topic + ", missing=" + i);
+                            "C-03", "a topic is partly created: name=" + name + ", " + topic + ", missing=" + i);
                 }
             }
         }
         touched.clear();
     }
 
-    /** The topics that live. */
     List<String> names() {
         return List.copyOf(topics.keySet());
     }
 
-    /** The records of all partitions of all topics that live. */
     List<SeenRecord> living() {
         List<SeenRecord> all = new ArrayList<>();
         topics.values()
@@ -189,36 +178,36 @@ final class AdminModel {
         return all;
     }
 
-    /** Somebody asked for a change; it may be made at any time until he has an answer. */
-    void wished(SteppedClient client, CompletableFuture<?> answer) {
-        wishes.add(new Wish(client, answer));
+    /** Records an admin request, which may take effect at any time until its reply arrives. */
+    void onRequest(SteppedClient client, CompletableFuture<?> reply) {
+        pendingRequests.add(new PendingRequest(client, reply));
     }
 
-    /** What is still missing to rest; empty if nothing is. */
-    String whyNotAtRest(SimCluster cluster) {
-        // Who was killed hears no answer.
-        wishes.removeIf(wish -> wish.answer().isDone()
-                || cluster.clients().stream().noneMatch(client -> client.client() == wish.client()));
-        if (!wishes.isEmpty()) {
-            return wishes.size() + " wishes have no answer";
+    /** Returns an empty string if the cluster has converged. */
+    String whyNotConverged(SimCluster cluster) {
+        // A killed client never receives its reply.
+        pendingRequests.removeIf(request -> request.reply().isDone()
+                || cluster.clients().stream().noneMatch(client -> client.client() == request.client()));
+        if (!pendingRequests.isEmpty()) {
+            return pendingRequests.size() + " admin requests have no reply";
         }
         Set<String> lived = new HashSet<>();
         for (Map.Entry<String, SeenTopic> topic : topics.entrySet()) {
             lived.add(topic.getValue().id);
-            String why = whyNotAtRest(cluster, topic.getKey(), topic.getValue());
+            String why = whyNotConverged(cluster, topic.getKey(), topic.getValue());
             if (!why.isEmpty()) {
                 return "topic " + topic.getKey() + ": " + why;
             }
         }
         for (Map.Entry<String, Map<Integer, SeenRecord>> left : records.entrySet()) {
             if (!lived.contains(left.getKey()) && !left.getValue().isEmpty()) {
-                return "records of a topic that does not live: topicId=" + left.getKey() + ", records="
+                return "partition states of a topic that does not exist: topicId=" + left.getKey() + ", records="
                         + left.getValue().keySet();
             }
         }
         Map<String, String> owners = new TreeMap<>();
         for (SimBroker broker : cluster.brokers()) {
-            String why = whyNotAtRest(broker, owners);
+            String why = whyNotConverged(broker, owners);
             if (!why.isEmpty()) {
                 return "broker " + broker.id + ": " + why;
             }
@@ -226,17 +215,17 @@ final class AdminModel {
         return "";
     }
 
-    private String whyNotAtRest(SimCluster cluster, String name, SeenTopic topic) {
+    private String whyNotConverged(SimCluster cluster, String name, SeenTopic topic) {
         for (int i = 0; i < topic.partitions; i++) {
             SeenRecord record = records.getOrDefault(topic.id, Map.of()).get(i);
             if (record == null) {
-                return "partition " + i + " has no record";
+                return "partition " + i + " has no partition state";
             }
             if (!record.target().isEmpty()) {
-                return "a move goes on: partition=" + i + ", " + record;
+                return "a reassignment is in progress: partition=" + i + ", " + record;
             }
             SimBroker preferred = cluster.broker(record.assignment().get(0));
-            // Who was refused in the name of is held for dead by two witnesses, and leads when it has started again.
+            // If two witnesses had connections refused, the broker is considered dead until it restarts.
             boolean isTrusted = cluster.network().refusedBy(preferred.machine) < 2;
             if (isTrusted && record.leader().broker() != preferred.id && isOutOfBalance(preferred.id)) {
                 return "the preferred leader does not lead: partition=" + i + ", " + record;
@@ -245,8 +234,8 @@ final class AdminModel {
                 return "the ISR lacks members: partition=" + i + ", " + record;
             }
             if (record.minIsr() != Math.min(topic.minIsr, record.assignment().size())) {
-                return "the record has another minimum than the topic: partition=" + i + ", minIsr=" + record.minIsr()
-                        + ", " + topic;
+                return "the partition's min ISR differs from the topic's: partition=" + i + ", minIsr="
+                        + record.minIsr() + ", " + topic;
             }
             for (int broker : record.assignment()) {
                 ReplicaView view = view(cluster.broker(broker), topic.id, i);
@@ -254,7 +243,7 @@ final class AdminModel {
                 if (view == null
                         || view.leaderEpoch() != record.leaderEpoch()
                         || !view.role().equals(leads ? "LEADER" : "FOLLOWER")) {
-                    return "broker " + broker + " does not follow the record of " + name + "-" + i + ": view="
+                    return "broker " + broker + " does not follow the partition state of " + name + "-" + i + ": view="
                             + (view == null ? "none" : view.role() + " in epoch " + view.leaderEpoch()) + ", "
                             + record;
                 }
@@ -263,7 +252,7 @@ final class AdminModel {
         return "";
     }
 
-    /** Whether others lead more of what a broker should lead than the balance lets pass: a tenth. */
+    /** Returns whether other brokers lead more than a tenth of the partitions that prefer this one. */
     private boolean isOutOfBalance(int broker) {
         int preferred = 0;
         int away = 0;
@@ -285,11 +274,8 @@ final class AdminModel {
         return null;
     }
 
-    /**
-     * A broker has no replica, and no log, that the records do not give it; and its logs belong to the same topics as
-     * those of their names elsewhere.
-     */
-    private String whyNotAtRest(SimBroker broker, Map<String, String> owners) {
+    /** A broker must hold only replicas and logs assigned to it, with the same topic ids as on other brokers. */
+    private String whyNotConverged(SimBroker broker, Map<String, String> owners) {
         List<String> wanted = new ArrayList<>();
         for (Map.Entry<String, SeenTopic> topic : topics.entrySet()) {
             String id = topic.getValue().id;
@@ -303,19 +289,20 @@ final class AdminModel {
         for (ReplicaView view : broker.replicas()) {
             String name = nameOf(view.topicId().toString());
             if (name == null || !wanted.contains(name + "-" + view.partition())) {
-                return "it has a replica that is not its own: topic=" + Objects.requireNonNullElse(name, "none") + ", "
-                        + view.topicId() + "-" + view.partition();
+                return "it has a replica that is not assigned to it: topic=" + Objects.requireNonNullElse(name, "none")
+                        + ", " + view.topicId() + "-" + view.partition();
             }
         }
         for (String directory : broker.logs()) {
             int hyphen = directory.lastIndexOf('-');
             boolean isLog = hyphen > 0 && lastIds.containsKey(directory.substring(0, hyphen));
             if (isLog && !wanted.contains(directory)) {
-                return "it has a log that is not its own: folder=" + directory + ", owner=" + broker.ownerOf(directory);
+                return "it has a log that is not assigned to it: directory=" + directory + ", owner="
+                        + broker.ownerOf(directory);
             }
             String owner = broker.ownerOf(directory);
             if (isLog && !owner.equals(owners.computeIfAbsent(directory, name -> owner))) {
-                return "its log belongs to another topic of the name: folder=" + directory + ", owner=" + owner
+                return "its log belongs to another topic of the name: directory=" + directory + ", owner=" + owner
                         + ", elsewhere=" + owners.get(directory);
             }
         }

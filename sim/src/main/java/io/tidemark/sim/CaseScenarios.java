@@ -7,12 +7,12 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
 
-/** More cases of public bug reports, as stories with the oracle watching; no mutant is judged by these. */
+/** Further cases from public bug reports. */
 final class CaseScenarios {
-    /** Where the sequence number of a batch's first record ends in the batch. */
+    /** The position in a batch at which its base sequence ends. */
     private static final int SEQUENCE_END = 57;
 
-    // RP-12, KIP-841, R=3, minIsr=2: B has everything again and its join is under way, when B is about to leave.
+    // RP-12, KIP-841: B starts a controlled shutdown while the write that adds it to the ISR is in flight.
     void shouldNotLetABrokerIntoTheIsrThatIsAboutToLeave() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -20,14 +20,14 @@ final class CaseScenarios {
             scenario.isolate(b);
             scenario.commit(3);
             scenario.awaitInSync(b, false);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdCommits();
-            scenario.mend(b);
-            scenario.await("the write is under way", () -> way.heldCommits() > 0);
+            scenario.heal(b);
+            scenario.await("the write is in flight", () -> way.heldCommits() > 0);
             b.beginClose(() -> {});
             scenario.await("B is about to leave", () -> {
-                SeenBroker life = scenario.cluster.oracle().registered().get(b.id);
-                return life == null || !life.running();
+                SeenBroker process = scenario.cluster.oracle().registered().get(b.id);
+                return process == null || !process.running();
             });
             way.releaseCommits();
             scenario.commit(3);
@@ -40,7 +40,7 @@ final class CaseScenarios {
         }
     }
 
-    // RP-12, R=3, minIsr=2: the session of B ends while its fetches still reach A: B is out until it registers again.
+    // RP-12: B's session expires while its fetches still reach A. B stays out until it registers again.
     void shouldNotLetABrokerIntoTheIsrWhoseSessionIsOver() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -52,19 +52,19 @@ final class CaseScenarios {
             scenario.await(
                     "the end of B's registration",
                     () -> !scenario.cluster.oracle().registered().containsKey(b.id));
-            scenario.mend(b);
+            scenario.heal(b);
             scenario.commit(3);
             scenario.runFor(2 * SECOND_NS);
             assertTrue(!scenario.isInSync(b), () -> "record=" + scenario.record());
-            scenario.mendCoordination(b);
+            scenario.healCoordination(b);
             scenario.awaitInSync(b, true);
             scenario.end();
         }
     }
 
-    // CP-15, R=3: the answer to a broker's registration is lost, so that the others know its new number before it does.
-    // It finds itself registered, keeps that number, and takes the role that it was given under it.
-    void shouldKeepTheNumberThatOthersKnewFirst() {
+    // CP-15: the reply to a registration is lost. The broker finds itself registered, keeps that incarnation and takes
+    // the role assigned to it.
+    void shouldKeepItsIncarnationWhenTheRegistrationReplyIsLost() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker late = scenario.replica(0, scenario.leader());
             scenario.kill(late);
@@ -76,7 +76,7 @@ final class CaseScenarios {
             scenario.cluster
                     .store()
                     .faults()
-                    .dropReply(scenario.life(late).coordination.inner(), 1);
+                    .dropReply(scenario.process(late).coordination.inner(), 1);
             scenario.await(
                     "the others know it",
                     () -> scenario.cluster.oracle().registered().containsKey(late.id));
@@ -91,23 +91,22 @@ final class CaseScenarios {
         }
     }
 
-    // F33, R=3: a batch of the client is damaged on its way: it is not stored, and is when it comes again.
+    // F33: a batch is corrupted in transit. It is rejected, and its retry is stored.
     void shouldStoreACorruptBatchWhenItComesAgain() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(2);
-            scenario.cluster.network().corruption(scenario.client.machine.host, scenario.leader().machine.host, 1);
+            scenario.cluster.network().corrupt(scenario.client.machine.host, scenario.leader().machine.host, 1);
             Sent sent = scenario.send(1)[0];
             scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
             assertEquals(Outcome.OK, sent.outcome);
-            assertEquals(0, scenario.cluster.network().damagesLeft());
+            assertEquals(0, scenario.cluster.network().corruptionsLeft());
             scenario.commit(3);
             scenario.end();
             assertEquals(6, scenario.model().committedEnd());
         }
     }
 
-    // F33, I-18, R=3: a batch is damaged on its way, so that it has the sequence number of the one before. It does not
-    // pass for that one, which is stored already, and is stored when it comes again.
+    // F33, I-18: corruption gives a batch the sequence number of its predecessor. It must not count as a duplicate.
     void shouldNotTakeACorruptBatchForAStoredOne() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(1);

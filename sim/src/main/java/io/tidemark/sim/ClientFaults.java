@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-/** Clients that are killed, while others begin; clients with odd clocks, and some that read again, or slowly. */
+/** Client faults: crashes, clock jumps, and consumers that rewind or read slowly. */
 final class ClientFaults implements FaultFamily {
     private final SimCluster cluster;
     private final Nemesis nemesis;
@@ -11,19 +11,19 @@ final class ClientFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         int number = fault.number() % cluster.clientCount();
         SimClient client = cluster.clients().get(number);
         switch (fault.kind()) {
             case CLIENT_CLOCK -> {
                 client.machine.wallClockOffsetMs += (fault.number() - 500) * 7L * 86_400_000L;
-                nemesis.reached("records with strange times");
+                nemesis.reached("records with skewed timestamps");
             }
             case SEEK -> {
                 if (!client.seekBack(fault.number() % cluster.world().knobs().partitions(), fault.atNs())) {
                     return false;
                 }
-                nemesis.reached("consumer went back");
+                nemesis.reached("consumer rewound");
             }
             case SLOW_CONSUMER -> {
                 client.readSlowly(fault.durationNs());

@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-/** What clients may be told: what is committed, and always the same (I-10, I-11, I-18). */
+/** Checks that clients see only committed records, and see them consistently (I-10, I-11, I-18). */
 final class ClientRules implements SimClient.Listener {
     private final Oracle oracle;
     private int acksAfterChange;
@@ -30,7 +30,7 @@ final class ClientRules implements SimClient.Listener {
     public void onRead(SimClient client, int partition, long offset, long id) {
         PartitionModel model = oracle.model(partition);
         if (model.wasLost(offset, id) && model.idAt(offset) != id) {
-            // It had been fetched before it was given up; the next fetch must say so.
+            // The record was fetched before it was lost. The next fetch must report the loss.
             return;
         }
         if (offset >= model.committedEnd()) {

@@ -9,12 +9,12 @@ import io.tidemark.log.retention.LogFacts;
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
 
-/** What producers and consumers see: records stored once, and nothing that may be taken back. */
+/** Guarantees to clients: records are stored once, and uncommitted records are never visible. */
 final class ClientScenarios {
-    /** Ten records in one batch have more. */
+    /** A lower bound for a batch of ten records. */
     private static final int TEN_RECORDS_BYTES = 280;
 
-    // RP-14, R=3, minIsr=1: consumers have read everything when the leader dies; the oracle asks for the end each step.
+    // RP-14: the leader dies after everything was read. The oracle checks the visible end offset in every step.
     void shouldNotShowAnEarlierEndAfterAnElection() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -31,8 +31,8 @@ final class ClientScenarios {
         }
     }
 
-    // CL-06, R=1: the leader has the batch and dies before it answers; the next process knows the producer by its log.
-    void shouldStoreABatchOnceWhenItsLeaderDiesBeforeItAnswers() {
+    // CL-06: the restarted leader rebuilds the producer state from its log.
+    void shouldStoreABatchOnceWhenItsLeaderDiesBeforeReplying() {
         try (Scenario scenario = new Scenario(3, 1, 1)) {
             SimBroker only = scenario.leader();
             scenario.commit(1);
@@ -40,7 +40,7 @@ final class ClientScenarios {
             scenario.cutClient(only);
             scenario.await("the batch is stored", () -> scenario.log(only).end() == 2);
             scenario.kill(only);
-            scenario.mendClient(only);
+            scenario.healClient(only);
             scenario.start(only);
             scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
             Scenario.demand("I-19", sent.outcome == Outcome.OK, "it is found: " + sent);
@@ -51,8 +51,8 @@ final class ClientScenarios {
         }
     }
 
-    // CL-06, KAFKA-9144's kin, R=3, minIsr=1: a batch is cut from a log whose broker leads again when it is sent again.
-    void shouldNotTakeACutBatchForAStoredOne() {
+    // CL-06, similar to KAFKA-9144: a broker truncates a batch, and leads again when the batch is retried.
+    void shouldNotTreatATruncatedBatchAsADuplicate() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
@@ -65,9 +65,9 @@ final class ClientScenarios {
             scenario.cutClientBothWays(c);
             scenario.cutFromCoordination(a);
             SimBroker next = scenario.awaitOtherLeader(a);
-            scenario.mend(a);
-            scenario.mendCoordination(a);
-            scenario.await("the batch is cut", () -> scenario.log(a).end() == 2);
+            scenario.heal(a);
+            scenario.healCoordination(a);
+            scenario.await("the batch is truncated", () -> scenario.log(a).end() == 2);
             scenario.awaitInSync(a, true);
             scenario.kill(next == b ? c : b);
             scenario.kill(next);
@@ -75,8 +75,8 @@ final class ClientScenarios {
             scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
             Scenario.demand("I-19", sent.outcome == Outcome.OK, "it is stored after all: " + sent);
             scenario.commit(1);
-            scenario.mendClient(b);
-            scenario.mendClient(c);
+            scenario.healClient(b);
+            scenario.healClient(c);
             scenario.end();
         }
     }
@@ -92,7 +92,7 @@ final class ClientScenarios {
         return scenario.cluster.world().knobs().segmentBytes() - segments.sizeBytes(segments.segmentCount() - 1);
     }
 
-    /** Commits until ten records need another segment, cuts the leader off, and has it store them and many more. */
+    /** Fills the active segment, isolates the leader, and appends until the log has rolled twice. */
     private static void rollAtTheHighWatermark(Scenario scenario, SimBroker leader) {
         for (long left = bytesLeft(scenario, leader); left > TEN_RECORDS_BYTES; left = bytesLeft(scenario, leader)) {
             scenario.commit(left > 16 * 1024 ? 100 : left > 2048 ? 10 : 1);
@@ -115,9 +115,8 @@ final class ClientScenarios {
         assertEquals(end, scenario.model().committedEnd());
     }
 
-    // RP-13, KAFKA-9196, R=3, minIsr=2: the high watermark is the log end when the log rolls, and stays there over a
-    // second roll. Then another one leads, and what lies above is cut; the old leader leads again, and its log rolls
-    // in the same way. Nothing above the high watermark is read.
+    // RP-13, KAFKA-9196: the log rolls at the high watermark, and then again. The same happens after the leader has
+    // been replaced, truncated and re-elected.
     void shouldShowNothingAboveTheHighWatermarkWhenTheLogRolls() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -125,19 +124,19 @@ final class ClientScenarios {
             long committed = scenario.model().committedEnd();
             scenario.cutFromCoordination(a);
             SimBroker next = scenario.awaitOtherLeader(a);
-            scenario.mend(a);
-            scenario.mendCoordination(a);
-            scenario.await("the tail is cut", () -> scenario.log(a).end() == committed);
+            scenario.heal(a);
+            scenario.healCoordination(a);
+            scenario.await("the tail is truncated", () -> scenario.log(a).end() == committed);
             scenario.awaitInSync(a, true);
             scenario.kill(next);
             scenario.awaitLeader(a);
             rollAtTheHighWatermark(scenario, a);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.end();
         }
     }
 
-    // CL-05, R=3, minIsr=2: a batch that is sent again is stored already, but not committed: no answer before it is.
+    // CL-05: a retried batch is already stored, but not yet committed.
     void shouldNotAcknowledgeADuplicateBeforeItIsCommitted() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -149,7 +148,7 @@ final class ClientScenarios {
             scenario.runFor(SECOND_NS);
             Scenario.demand("I-19", scenario.log(a).end() == 3, "it is stored once: " + sent);
             Scenario.demand("I-18", sent.outcome == Outcome.PENDING, "it is not acknowledged: " + sent);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
             assertEquals(Outcome.OK, sent.outcome);
             scenario.end();

@@ -5,13 +5,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What may count as committed, and where (I-01, I-08, I-11, I-13): each high watermark is judged. */
+/** Checks every high watermark (I-01, I-08, I-11, I-13). */
 final class CommitRules {
     private final SimCluster cluster;
     private final Oracle oracle;
     private final LogRules logs;
-    /** Commits of forced copies that were judged; the disks are looked at after the 16th, the 32nd, the 64th... */
-    private int forcedCommits;
+    /** Commits checked on FSYNCED topics. The disks are inspected after the 16th, 32nd, 64th and so on. */
+    private int fsyncedCommits;
 
     private int nextLook = 16;
 
@@ -26,18 +26,17 @@ final class CommitRules {
     }
 
     /**
-     * Its log failed. What it committed within the step in which that happened is committed all the same, also when it
-     * came to lead in the same step: seed 2149733, whose next process began with the high watermark of that step.
+     * A commit made in the step in which the log failed still counts, even if the replica became leader in that step.
      */
     void checkFailed(PartitionModel model, Mirror mirror, ReplicaView view) {
         SeenRecord record = model.record;
-        boolean cameToLead = record != null
+        boolean becameLeader = record != null
                 && record.leaderEpoch() == view.leaderEpoch()
                 && record.leader().equals(new SeenRecord.Member(mirror.broker, view.incarnation()));
-        if ((mirror.role.equals("LEADER") || cameToLead) && mirror.log == view.log()) {
+        if ((mirror.role.equals("LEADER") || becameLeader) && mirror.log == view.log()) {
             logs.append(model, mirror, view);
             if (view.highWatermark() > model.committedEnd()) {
-                int epoch = cameToLead ? view.leaderEpoch() : mirror.epoch;
+                int epoch = becameLeader ? view.leaderEpoch() : mirror.epoch;
                 justify(model, epoch, mirror, view);
                 model.commit(mirror, view.highWatermark(), epoch);
                 oracle.checkCandidates(model);
@@ -45,11 +44,11 @@ final class CommitRules {
         } else {
             logs.appendBeforeFailure(model, mirror, view);
         }
-        mirror.corruption(view.log());
+        mirror.corrupt(view.log());
         mirror.role = "NONE";
     }
 
-    void judge(PartitionModel model, Mirror mirror, ReplicaView view) {
+    void check(PartitionModel model, Mirror mirror, ReplicaView view) {
         long highWatermark = view.highWatermark();
         if (highWatermark < view.logStartOffset() || highWatermark > view.logEndOffset()) {
             throw new SimViolation("I-08", "the high watermark lies outside the log: " + mirror.text(view));
@@ -71,12 +70,11 @@ final class CommitRules {
                     "I-13",
                     "a leader's high watermark went back from " + mirror.highWatermark + ": " + mirror.text(view));
         }
-        // A leader that stood still, and does not know that it was replaced with a loss, goes on showing what is lost.
+        // A stalled leader that has missed an unclean election still exposes the lost records.
         boolean leadsNow = leads && !model.isBeforeLoss(view.leaderEpoch());
         mirror.outdated = mirror.outdated && !leadsNow && !model.agrees(mirror, highWatermark);
         if (highWatermark > model.committedEnd() && !mirror.outdated) {
-            // It may have been the leader at the beginning of the step, and have lost its role within it; or it became
-            // the leader in this step and gave up in it too (seed 83001127).
+            // The replica may have lost leadership during this step, or both gained and lost it.
             boolean hasLed = leads || mirror.role.equals("LEADER");
             SeenRecord elected = hasLed ? null : model.electing(mirror.broker);
             if (!hasLed && (elected == null || !view.role().equals("NONE"))) {
@@ -108,20 +106,21 @@ final class CommitRules {
         mirror.highWatermark = highWatermark;
     }
 
-    /** No message, however late, has a process go by an older record than it did (I-16). */
+    /** Checks that a late message never moves a process back to an older partition state (I-16). */
     private static void checkForward(Mirror mirror, ReplicaView view) {
         boolean isOlder = view.leaderEpoch() < mirror.epoch
                 || (view.leaderEpoch() == mirror.epoch && view.partitionEpoch() < mirror.partitionEpoch);
         if (isOlder && view.leaderEpoch() >= 0 && view.incarnation() == mirror.incarnation) {
             throw new SimViolation(
                     "I-16",
-                    "a broker went back to an older record: before=" + mirror.epoch + "/" + mirror.partitionEpoch
+                    "a broker went back to an older partition state: before=" + mirror.epoch + "/"
+                            + mirror.partitionEpoch
                             + ", now=" + view.leaderEpoch() + "/" + view.partitionEpoch() + ", "
                             + mirror.text(view));
         }
     }
 
-    /** Nobody was left who had everything. What the new leader lacks is lost, and whoever has read it must be told. */
+    /** Handles an unclean election: records the new leader lacks are lost, and their readers must be notified. */
     private void lose(PartitionModel model, Mirror leader, ReplicaView view) {
         long before = model.committedEnd();
         long from = model.lose(leader, view.leaderEpoch());
@@ -133,28 +132,28 @@ final class CommitRules {
         }
         cluster.allClients().forEach(client -> client.onLost(model.partition, from));
         if (from < before) {
-            oracle.sometimes().reached("committed records lost, as the record says");
+            oracle.sometimes().reached("committed records lost in an unclean election");
         }
     }
 
     /**
-     * Whether the leader of an epoch may raise its high watermark (I-08): by a record that it went by in this step, all
-     * whose in-sync replicas have everything. So must those of the epoch's newest record, which it may not know to be
-     * stored yet: who joins counts from the moment at which it is proposed.
+     * Checks that a leader may advance its high watermark (I-08). All ISR members of a partition state it used in this
+     * step must have the records. So must those of the epoch's newest state, because a joining replica counts as soon
+     * as it is proposed.
      */
     private void justify(PartitionModel model, int epoch, Mirror mirror, ReplicaView view) {
         int from = mirror.epoch == epoch ? mirror.partitionEpoch : 0;
         int to = view.leaderEpoch() == epoch ? view.partitionEpoch() : Integer.MAX_VALUE;
         SeenRecord newest = model.newest(epoch);
-        String why = "there is no record of this epoch";
+        String why = "there is no partition state for this epoch";
         for (SeenRecord known : model.records(epoch, from, to)) {
             Set<SeenRecord.Member> members = new LinkedHashSet<>(known.isr());
             members.addAll(newest == null ? List.of() : newest.isr());
             why = whyNot(known, members, view);
             if (why.isEmpty()) {
-                if (known.fsynced() && ++forcedCommits == nextLook) {
+                if (known.fsynced() && ++fsyncedCommits == nextLook) {
                     nextLook *= 2;
-                    members.forEach(member -> logs.checkForced(oracle.mirror(member.broker(), view.partition())));
+                    members.forEach(member -> logs.checkFlushed(oracle.mirror(member.broker(), view.partition())));
                 }
                 return;
             }
@@ -165,15 +164,15 @@ final class CommitRules {
                         + mirror.text(view));
     }
 
-    /** Why nothing may be committed by a record up to a high watermark; empty if it may. */
+    /** Returns why this partition state does not permit the commit, or an empty string if it does. */
     private String whyNot(SeenRecord known, Set<SeenRecord.Member> members, ReplicaView view) {
         if (known.isr().size() < known.minIsr() || !known.elr().isEmpty()) {
             return "the ISR is below its minimum by " + known;
         }
         for (SeenRecord.Member member : members) {
             Mirror other = oracle.mirror(member.broker(), view.partition());
-            SeenBroker life = oracle.lastIncarnation(member.broker());
-            if (life == null || life.incarnation() != member.incarnation() || other.damaged) {
+            SeenBroker process = oracle.lastIncarnation(member.broker());
+            if (process == null || process.incarnation() != member.incarnation() || other.mayLackUnflushed) {
                 continue;
             }
             if (known.fsynced() && other.flushed < view.highWatermark()) {

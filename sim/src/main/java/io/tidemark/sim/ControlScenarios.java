@@ -10,13 +10,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Brokers leave, controllers die and topics are deleted: what the control plane owes to everybody then. */
+/** The control plane: controlled shutdown, controller failover and topic deletion. */
 final class ControlScenarios {
     private static final String SIDE = "side";
     private static final int MANY = 60;
 
-    // C-06, KIP-841, R=3, minIsr=2: the leader stops in good order. When its registration ends, another one leads, and
-    // no ISR has it: nobody waits for its session.
+    // C-06, KIP-841: a broker that shuts down leaves all leaderships and ISRs before it deregisters.
     void shouldLeadNothingWhenItsRegistrationEnds() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -34,7 +33,7 @@ final class ControlScenarios {
         }
     }
 
-    // C-03, CP-02: a deletion comes once more, late; the topic of this name is another one by now.
+    // C-03, CP-02: a duplicate delete request arrives after the topic was recreated.
     void shouldSpareATopicThatWasMadeAfterTheDeletion() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SteppedClient client = scenario.client.client();
@@ -42,24 +41,23 @@ final class ControlScenarios {
             await(scenario, client.createTopic(SIDE, 2, 3, 2, false));
             UUID first = model.idOf(SIDE);
             await(scenario, client.deleteTopic(SIDE, first));
-            assertFalse(model.lives(SIDE));
+            assertFalse(model.exists(SIDE));
             await(scenario, client.createTopic(SIDE, 1, 3, 2, false));
             UUID second = model.idOf(SIDE);
             await(scenario, client.deleteTopic(SIDE, first));
-            Scenario.demand("C-03", model.lives(SIDE), "the later topic lives: topicId=" + second);
+            Scenario.demand("C-03", model.exists(SIDE), "the later topic exists: topicId=" + second);
             scenario.end();
         }
     }
 
-    // C-02, L-08: the controller dies as soon as a topic has its tombstone, and so does who asked for that; the next
-    // one removes the rest.
+    // C-02, L-08: the controller and the requester die right after the tombstone is written.
     void shouldFinishTheDeletionOfAControllerThatDied() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SteppedClient client = scenario.cluster.addClient().client();
             AdminModel model = scenario.cluster.oracle().admin();
             await(scenario, client.createTopic(SIDE, 3, 3, 2, false));
             var unused = client.deleteTopic(SIDE);
-            scenario.stepUntil("the tombstone", () -> !model.lives(SIDE));
+            scenario.stepUntil("the tombstone", () -> !model.exists(SIDE));
             scenario.cluster.replaceClient(1);
             SimBroker controller = scenario.controller();
             scenario.kill(controller);
@@ -69,9 +67,8 @@ final class ControlScenarios {
         }
     }
 
-    // L-16, R=3, minIsr=2: whoever of five brokers dies, what is sent then is acknowledged before the session of the
-    // dead one could have ended, and without a send that fails.
-    void shouldGoOnBeforeTheSessionEndsWhoeverDies() {
+    // L-16: whichever of five brokers dies, sends succeed before its session could have expired.
+    void shouldFailOverFromAnyBrokerBeforeItsSessionExpires() {
         for (int victim = 1; victim <= 5; victim++) {
             try (Scenario scenario = new Scenario(5, 3, 2)) {
                 scenario.commit(5);
@@ -88,19 +85,18 @@ final class ControlScenarios {
         }
     }
 
-    // R-02, R=3, minIsr=1: the controller's conductor stands still for a minute, while its session is renewed as ever.
-    // Then the leader of a partition dies.
-    void shouldReplaceAControllerThatStandsStill() {
+    // the controller's conductor stalls for a minute while its session stays alive. Then a leader dies.
+    void shouldReplaceAStalledController() {
         try (Scenario scenario = new Scenario(4, 3, 1)) {
             SimBroker controller = scenario.controller();
             scenario.commit(3);
-            scenario.life(controller).stallConductor(60 * SECOND_NS);
+            scenario.process(controller).stallConductor(60 * SECOND_NS);
             scenario.await(
                     "another controller", () -> scenario.controller() != controller && scenario.leader() != controller);
             SimBroker leader = scenario.leader();
             scenario.kill(leader);
             scenario.commit(3);
-            assertEquals(1, scenario.life(controller).broker.counters().get("conductor.stalls"));
+            assertEquals(1, scenario.process(controller).broker.counters().get("conductor.stalls"));
             scenario.restart(leader);
             scenario.await(
                     "the return of the old controller",
@@ -109,8 +105,7 @@ final class ControlScenarios {
         }
     }
 
-    // L-16, R=2, minIsr=1: the only follower of a dead leader is the controller, and the third broker had nothing to do
-    // with either. Its connection as a neighbour makes it the second witness.
+    // L-16: the third broker shares no partition with the leader. Its neighbour connection makes it the second witness.
     void shouldReplaceALeaderSoonWhoseOnlyFollowerIsTheController() {
         try (Scenario scenario = new Scenario(3, 2, 1)) {
             scenario.leadBesideTheController();
@@ -127,15 +122,14 @@ final class ControlScenarios {
             scenario.kill(leader);
             scenario.runFor(SECOND_NS / 2);
             if (scenario.leader() == leader) {
-                throw new SimViolation("L-16", "nobody leads half a second after a death: " + scenario.record());
+                throw new SimViolation("L-16", "no broker leads half a second after a death: " + scenario.record());
             }
             scenario.commit(1);
             scenario.end();
         }
     }
 
-    // C-08, R=3, minIsr=2: a broker that leads a third of many partitions dies. What the others ask of the service
-    // grows with the partitions that change, and nobody reads everything anew.
+    // C-08: the number of coordination requests grows with the changed partitions only; no broker reloads everything.
     void shouldAskLittleOfTheServiceWhenManyLeadersDie() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             AdminModel model = scenario.cluster.oracle().admin();
@@ -161,16 +155,15 @@ final class ControlScenarios {
     private static int requestsOfOthers(Scenario scenario, SimBroker than) {
         return scenario.cluster.brokers().stream()
                 .filter(broker -> broker != than)
-                .mapToInt(broker -> scenario.life(broker).coordination.requests())
+                .mapToInt(broker -> scenario.process(broker).coordination.requests())
                 .sum();
     }
 
-    private static void await(Scenario scenario, CompletableFuture<?> answer) {
-        scenario.await("an answer", answer::isDone);
+    private static void await(Scenario scenario, CompletableFuture<?> reply) {
+        scenario.await("an reply", reply::isDone);
     }
 
-    // F43, L-01, R=3, minIsr=2: the service tells nobody that the controller has gone, which services have done. Its
-    // successor finds out by itself.
+    // F43, L-01: the service drops the watch event for the controller's death. A successor still takes over.
     void shouldMissNoChangeForEver() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker dead = scenario.controller();

@@ -5,7 +5,7 @@ import io.tidemark.coordination.local.LocalFaults;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A coordination service that is away, forgets sessions, and loses or delays what it is asked or tells. */
+/** Coordination faults: outages, expired sessions, and lost or delayed requests, replies and watch events. */
 final class CoordinationFaults implements FaultFamily {
     private final SimCluster cluster;
     private final Nemesis nemesis;
@@ -22,12 +22,12 @@ final class CoordinationFaults implements FaultFamily {
     }
 
     private static @Nullable Coordination clientOf(SimBroker broker) {
-        SimBroker.BrokerProcess life = broker.life();
-        return life == null || life.isPaused() ? null : life.coordination.inner();
+        SimBroker.BrokerProcess process = broker.process();
+        return process == null || process.isPaused() ? null : process.coordination.inner();
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         Coordination client = clientOf(broker);
         if (client == null) {
             return false;
@@ -44,7 +44,7 @@ final class CoordinationFaults implements FaultFamily {
             }
             case EXPIRE -> {
                 cluster.oracle().logs().onSessionsEnded();
-                // Ids of sessions are given in order; the service may end any of them.
+                // Session ids are sequential.
                 for (long session = 1; session < 200; session++) {
                     if (random.nextInt(3) == 0) {
                         faults().expireSession(session);
@@ -56,17 +56,17 @@ final class CoordinationFaults implements FaultFamily {
                 faults().dropRequest(client, nth);
                 nemesis.reached("coordination request lost");
             }
-            case LOSE_WRITE_ANSWER -> {
-                SimBroker.BrokerProcess life = broker.life();
-                if (life == null) {
+            case LOSE_WRITE_REPLY -> {
+                SimBroker.BrokerProcess process = broker.process();
+                if (process == null) {
                     return false;
                 }
-                life.coordination.loseReplies(nth);
-                nemesis.reached("answer to a write lost");
+                process.coordination.loseReplies(nth);
+                nemesis.reached("reply to a write lost");
             }
-            case LOSE_ANSWER -> {
+            case LOSE_REPLY -> {
                 faults().dropReply(client, nth);
-                nemesis.reached("coordination answer lost");
+                nemesis.reached("coordination reply lost");
             }
             case DELAY_REQUEST -> {
                 faults().delayRequest(client, nth);
@@ -78,7 +78,7 @@ final class CoordinationFaults implements FaultFamily {
                 for (long inNs = 0; inNs <= fault.durationNs(); inNs += halfNs) {
                     nemesis.later(inNs, () -> faults().extendSessions());
                 }
-                nemesis.reached("sessions live longer than their time");
+                nemesis.reached("sessions outlived their timeout");
             }
             case HOLD_WATCHES -> {
                 faults().holdDeliveries(client);
@@ -93,9 +93,9 @@ final class CoordinationFaults implements FaultFamily {
     }
 
     private void lose(SimBroker broker, long forNs, boolean notices) {
-        SimBroker.BrokerProcess life = broker.life();
+        SimBroker.BrokerProcess process = broker.process();
         Coordination client = clientOf(broker);
-        if (life == null || client == null) {
+        if (process == null || client == null) {
             return;
         }
         if (notices) {
@@ -104,7 +104,7 @@ final class CoordinationFaults implements FaultFamily {
             faults().partition(client);
         }
         cluster.world().scheduler().after(forNs, () -> {
-            if (broker.life() == life && !life.isPaused()) {
+            if (broker.process() == process && !process.isPaused()) {
                 faults().heal(client);
             }
         });

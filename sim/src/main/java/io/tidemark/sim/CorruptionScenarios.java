@@ -8,15 +8,15 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import io.tidemark.log.Log;
 import java.util.Objects;
 
-/** Bytes on a disk change by themselves: nobody is served with them, and the replica gets good ones (D-04, L-15). */
+/** Silent disk corruption: corrupt data is never served, and the replica is repaired (D-04, L-15). */
 final class CorruptionScenarios {
-    // ST-34, R=3, minIsr=2: a reader asks the leader for a damaged batch.
+    // ST-34: a consumer fetches a corrupt batch from the leader.
     void shouldHaveAnotherLeadWhenAReaderNeedsACorruptBatch() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker leader = scenario.leader();
             scenario.commit(30);
             scenario.await("all is read", () -> scenario.client.positionOf(0) == 30);
-            scenario.corruption(leader, 10);
+            scenario.corrupt(leader, 10);
             assertTrue(scenario.client.seekBack(0, 10));
             scenario.awaitOtherLeader(leader);
             scenario.awaitInSync(leader, true);
@@ -24,13 +24,13 @@ final class CorruptionScenarios {
         }
     }
 
-    // ST-34, R=3, minIsr=2: an empty follower needs a batch that is damaged at its leader.
+    // ST-34: an empty follower needs a batch that is corrupt on the leader.
     void shouldHaveAnotherLeadWhenAFollowerNeedsACorruptBatch() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker leader = scenario.leader();
             SimBroker follower = scenario.replica(0, leader);
             scenario.commit(30);
-            scenario.corruption(leader, 10);
+            scenario.corrupt(leader, 10);
             scenario.replaceDisk(follower);
             scenario.awaitOtherLeader(leader);
             scenario.awaitInSync(leader, true);
@@ -39,14 +39,14 @@ final class CorruptionScenarios {
         }
     }
 
-    // ST-34, R=3, minIsr=2: what was forced is found damaged when the log is opened after a crash.
+    // ST-34: recovery after a crash finds corruption in flushed data.
     void shouldFetchALogAgainThatIsFoundCorruptWhenItIsOpened() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker follower = scenario.replica(0, scenario.leader());
             scenario.commit(30);
             scenario.runFor(120 * SECOND_NS);
             scenario.kill(follower);
-            scenario.corruption(follower, 10);
+            scenario.corrupt(follower, 10);
             scenario.restart(follower);
             scenario.awaitInSync(follower, true);
             assertEquals(30, scenario.log(follower).end());
@@ -54,13 +54,13 @@ final class CorruptionScenarios {
         }
     }
 
-    // D-03, R=3, minIsr=2: nobody reads what is damaged at a follower; it is found all the same, and fetched again.
-    void shouldFindDamageThatNobodyReads() {
+    // D-03: the scrubber finds corruption on a follower, which fetches the log again.
+    void shouldDetectCorruptionInUnreadData() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker follower = scenario.replica(0, scenario.leader());
             Log before = log(scenario, follower);
             closeSegment(scenario, follower);
-            scenario.corruption(follower, 10);
+            scenario.corrupt(follower, 10);
             scenario.await(
                     "the end of its role", () -> scenario.log(follower).role.equals("NONE"));
             scenario.commit(1);
@@ -70,10 +70,10 @@ final class CorruptionScenarios {
         }
     }
 
-    // D-04, R=3, minIsr=1, FSYNCED: the last copy that surely has everything is damaged. Nobody takes its place until
-    // an operator wants that; its broker runs on, and its log is fetched anew.
+    // D-04, FSYNCED: the last complete copy is corrupt. Its broker keeps running, and refetches the log after an
+    // operator's unclean election.
     void shouldReplaceACorruptLeaderWithoutOthersInSyncOnlyForAnOperator() {
-        try (Scenario scenario = Scenario.forced(3, 3, 1)) {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 1)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
             SimBroker c = scenario.replica(0, a, b);
@@ -84,7 +84,7 @@ final class CorruptionScenarios {
             scenario.awaitInSync(b, false);
             scenario.awaitInSync(c, false);
             scenario.kill(a);
-            scenario.corruption(a, 10);
+            scenario.corrupt(a, 10);
             scenario.restart(a);
             scenario.start(b);
             scenario.start(c);
@@ -99,13 +99,12 @@ final class CorruptionScenarios {
         }
     }
 
-    // D-04, R-02, R=3, minIsr=2: one of four logs of a broker is found damaged; the broker keeps its part in the
-    // others.
-    void shouldGiveUpNoOtherLogThanTheCorruptOne() {
+    // D-04, R-02: one of a broker's four logs is corrupt.
+    void shouldTakeOnlyTheCorruptLogOffline() {
         try (Scenario scenario = Scenario.spread(3, 4, 3, 2)) {
             SimBroker follower = scenario.replica(0, scenario.leader());
             closeSegment(scenario, follower);
-            scenario.corruption(follower, 10);
+            scenario.corrupt(follower, 10);
             scenario.await(
                     "the end of its role", () -> scenario.log(follower).role.equals("NONE"));
             for (int other = 1; other < 4; other++) {
@@ -116,8 +115,8 @@ final class CorruptionScenarios {
         }
     }
 
-    // I-02, R=3, minIsr=2: a broker has come back, and may still be elected by the life before, when its log is found
-    // damaged. The log keeps its place until nobody counts on it: an empty one would lead when the leader dies.
+    // I-02: a restarted broker is still electable under its previous incarnation. If it replaced its corrupt log now,
+    // the empty log could become the leader.
     void shouldNotReplaceACorruptLogWhileItsBrokerMayBeElected() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -131,20 +130,19 @@ final class CorruptionScenarios {
             scenario.cut(a, b);
             scenario.restart(b);
             scenario.await("a role", () -> scenario.log(b).role.equals("FOLLOWER"));
-            scenario.corruption(b, 10);
+            scenario.corrupt(b, 10);
             scenario.await("the end of its role", () -> scenario.log(b).role.equals("NONE"));
             scenario.runFor(10 * SECOND_NS);
             scenario.kill(a);
             scenario.runFor(20 * SECOND_NS);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.restart(a);
             scenario.awaitInSync(a, true);
             scenario.end();
         }
     }
 
-    // I-02, K-05, R=3, minIsr=2: a broker has not heard that its leader has taken it into the ISR again when its log is
-    // found damaged. What it knows of the record does not count.
+    // I-02, K-05: the broker's cached partition state does not yet show that it has rejoined the ISR.
     void shouldAskTheServiceBeforeItReplacesACorruptLog() {
         try (Scenario scenario = new Scenario(4, 3, 2)) {
             SimBroker controller = scenario.awaitFreeController();
@@ -157,25 +155,25 @@ final class CorruptionScenarios {
             scenario.awaitInSync(b, false);
             scenario.runFor(SECOND_NS);
             scenario.cut(controller, b);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.awaitInSync(b, true);
             scenario.kill(c);
             scenario.awaitInSync(c, false);
-            scenario.corruption(b, 10);
+            scenario.corrupt(b, 10);
             scenario.await("the end of its role", () -> scenario.log(b).role.equals("NONE"));
             scenario.cut(a, b);
             scenario.runFor(5 * SECOND_NS);
             scenario.kill(a);
-            scenario.mend(controller, b);
+            scenario.heal(controller, b);
             scenario.runFor(20 * SECOND_NS);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.restart(a);
             scenario.end();
         }
     }
 
-    // I-02, I-15, R=3, minIsr=1: the leader has written that a follower is in sync again. The write is still on its way
-    // when the follower's log is found damaged, and comes when an empty one would have taken its place.
+    // I-02, I-15: a write that adds the follower to the ISR is in flight when its log is found corrupt, and arrives
+    // after the log could have been replaced.
     void shouldNotCountOnALogThatWasReplacedSince() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             scenario.leadBesideTheController();
@@ -188,11 +186,11 @@ final class CorruptionScenarios {
             scenario.awaitInSync(b, false);
             scenario.kill(c);
             scenario.awaitInSync(c, false);
-            SimCoordination writes = scenario.life(a).coordination;
+            SimCoordination writes = scenario.process(a).coordination;
             writes.holdRecords();
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.await("a write that names the follower", () -> writes.heldCommits() > 0);
-            scenario.corruption(b, 10);
+            scenario.corrupt(b, 10);
             scenario.await("the end of its role", () -> scenario.log(b).role.equals("NONE"));
             scenario.cut(a, b);
             scenario.runFor(10 * SECOND_NS);
@@ -200,21 +198,20 @@ final class CorruptionScenarios {
             scenario.runFor(SECOND_NS);
             scenario.kill(a);
             scenario.runFor(20 * SECOND_NS);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.restart(a);
             scenario.end();
         }
     }
 
-    // I-12, D-13, R=3, minIsr=2: a broker was killed, and somebody deletes its log before it starts again. The record
-    // still counts on what it had when the leader dies.
-    void shouldNotElectABrokerWhoseLogSomebodyHasDeleted() {
+    // I-12, D-13: a killed broker's log is deleted before it restarts. It is still listed when the leader dies.
+    void shouldNotElectABrokerWhoseLogWasDeleted() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
             SimBroker c = scenario.replica(0, a, b);
             scenario.commit(30);
-            // Until the disk has noted that the log has records; one that has none cannot be missed.
+            // Wait until a checkpoint shows that the log has records. The loss of an empty log is not detected.
             scenario.runFor(120 * SECOND_NS);
             scenario.kill(c);
             scenario.awaitInSync(c, false);
@@ -225,27 +222,26 @@ final class CorruptionScenarios {
             scenario.restart(b);
             scenario.kill(a);
             scenario.runFor(20 * SECOND_NS);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.restart(a);
             scenario.awaitLeader(a);
             scenario.end();
         }
     }
 
-    // D-08, R=3, minIsr=2: the leader has answered a follower whose log was damaged meanwhile. The answer comes when an
-    // empty log has taken its place, and asks from the beginning.
-    void shouldTakeNoAnswerThatWasMeantForTheCorruptLog() {
+    // D-08: a fetch reply for the corrupt log arrives after an empty log has replaced it.
+    void shouldIgnoreAFetchReplyForAReplacedLog() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
-            // Who is controller tells the follower of the records that the leader writes.
+            // The controller must still be able to send partition states to the follower.
             scenario.leadBesideTheController();
             SimBroker leader = scenario.leader();
             SimBroker follower = scenario.replica(0, leader);
             Log before = log(scenario, follower);
             closeSegment(scenario, follower);
-            scenario.corruption(follower, 10);
+            scenario.corrupt(follower, 10);
             scenario.stepUntil(
                     "the end of its role", () -> scenario.log(follower).role.equals("NONE"));
-            // The leader does not hear that nobody follows any more, and answers what was asked before.
+            // The leader does not notice that the follower has stopped, and replies to its last fetch.
             scenario.cut(leader, follower);
             scenario.appendAtLeader();
             scenario.stepUntil(
@@ -253,13 +249,13 @@ final class CorruptionScenarios {
                     () -> !before.equals(scenario.log(follower).log)
                             && scenario.log(follower).role.equals("FOLLOWER"));
             scenario.runFor(SECOND_NS / 10);
-            scenario.mend(leader, follower);
+            scenario.heal(leader, follower);
             scenario.awaitInSync(follower, true);
             scenario.end();
         }
     }
 
-    /** Commits so much that a replica has a closed segment, which is all that damage is looked for in. */
+    /** Commits until the replica has a sealed segment, because only those are scrubbed. */
     private static void closeSegment(Scenario scenario, SimBroker replica) {
         while (LogProbe.segments(log(scenario, replica), 0).segmentCount() < 2) {
             scenario.appendAtLeader(100);

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Processes that are killed, and find something else than they left when they start again. */
+/** Kills a broker and changes its data directory, address or coordination store before it restarts. */
 final class DirectoryFaults implements FaultFamily {
     private static final long AGE_NS = 1_000_000_000L;
 
@@ -19,37 +19,37 @@ final class DirectoryFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         if (!broker.isRunning()) {
             return false;
         }
         return switch (fault.kind()) {
             case CHANGE_ADDRESS -> changeAddress(fault);
-            case DAMAGE_FILES -> damageFiles(fault, broker);
+            case CORRUPT_FILES -> corruptFiles(fault, broker);
             case EMPTY_DISK -> replace(fault, broker, null);
             case ROLL_BACK_STORE -> {
                 StoreBackup backup = StoreBackup.of(cluster);
                 nemesis.later(fault.durationNs(), () -> startOn(backup, broker));
                 yield true;
             }
-            case FOREIGN_FOLDER -> {
+            case FOREIGN_DIRECTORY -> {
                 processes.kill(broker);
                 broker.rejectAs(fault.other());
-                nemesis.reached("folder of another broker refused");
+                nemesis.reached("directory of another broker rejected");
                 processes.restartLater(broker, fault.durationNs());
                 yield true;
             }
             default -> {
                 Path copy = broker.backUp();
-                SeenBroker life = cluster.oracle().lastIncarnation(broker.id);
-                long incarnation = life == null ? 0 : life.incarnation();
+                SeenBroker process = cluster.oracle().lastIncarnation(broker.id);
+                long incarnation = process == null ? 0 : process.incarnation();
                 nemesis.later(fault.durationNs() + AGE_NS, () -> bringBack(fault, broker, copy, incarnation));
                 yield true;
             }
         };
     }
 
-    /** One broker only moves, so that clients which know old addresses find the cluster by the others. */
+    /** Only one broker moves, so that clients can still bootstrap from the others. */
     private boolean changeAddress(Fault fault) {
         SimBroker broker = cluster.broker(1);
         if (!broker.isRunning()) {
@@ -62,19 +62,19 @@ final class DirectoryFaults implements FaultFamily {
         return true;
     }
 
-    private boolean damageFiles(Fault fault, SimBroker broker) {
+    private boolean corruptFiles(Fault fault, SimBroker broker) {
         processes.kill(broker);
-        if (broker.damageFiles(new SplittableRandom(fault.atNs())) > 0) {
-            nemesis.reached("derived files damaged");
+        if (broker.corruptFiles(new SplittableRandom(fault.atNs())) > 0) {
+            nemesis.reached("derived files corrupted");
         }
         processes.restartLater(broker, fault.durationNs());
         return true;
     }
 
-    /** A copy counts as old when another life has begun since; one of the present life looks like a crash. */
+    /** Restores a copy from an earlier incarnation. A copy from the current one would look like a crash. */
     private void bringBack(Fault fault, SimBroker broker, Path copy, long incarnation) {
-        SeenBroker life = cluster.oracle().lastIncarnation(broker.id);
-        if (life != null && life.incarnation() > incarnation) {
+        SeenBroker process = cluster.oracle().lastIncarnation(broker.id);
+        if (process != null && process.incarnation() > incarnation) {
             replace(fault, broker, copy);
             return;
         }
@@ -85,7 +85,7 @@ final class DirectoryFaults implements FaultFamily {
         nemesis.later(AGE_NS, () -> bringBack(fault, broker, copy, incarnation));
     }
 
-    /** The next life has an older copy of the folder, or nothing. */
+    /** Restarts the broker on the copy, or on an empty disk if the copy is null. */
     private boolean replace(Fault fault, SimBroker broker, @Nullable Path copy) {
         if (!broker.isRunning() || !nemesis.leavesIntactMember(broker)) {
             return false;
@@ -97,7 +97,7 @@ final class DirectoryFaults implements FaultFamily {
             nemesis.reached("disk replaced by an empty one");
         } else {
             broker.restore(copy);
-            nemesis.reached("folder replaced by an older copy");
+            nemesis.reached("directory replaced by an older copy");
         }
         processes.restartLater(broker, fault.durationNs());
         return true;
@@ -105,7 +105,7 @@ final class DirectoryFaults implements FaultFamily {
 
     /** Once the broker's disk is ahead of the backup, restarts it on the backup, and later on the current store. */
     private void startOn(StoreBackup backup, SimBroker broker) {
-        SimBroker.BrokerProcess before = broker.life();
+        SimBroker.BrokerProcess before = broker.process();
         if (before == null
                 || before.broker.store().life().metadataCheckpoint().sequence() <= backup.checkpointOf(broker)) {
             nemesis.later(AGE_NS, () -> startOn(backup, broker));
@@ -113,11 +113,11 @@ final class DirectoryFaults implements FaultFamily {
         }
         processes.kill(broker);
         processes.startWhenFree(broker);
-        SimBroker.BrokerProcess life = broker.life();
-        if (life != null) {
-            life.coordination.rollBackTo(backup.entries());
+        SimBroker.BrokerProcess process = broker.process();
+        if (process != null) {
+            process.coordination.rollBackTo(backup.entries());
             cluster.world().scheduler().after(AGE_NS, () -> {
-                if (broker.life() == life) {
+                if (broker.process() == process) {
                     processes.kill(broker);
                     processes.startWhenFree(broker);
                 }

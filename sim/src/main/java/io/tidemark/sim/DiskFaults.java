@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Disks that fail, or are full. */
+/** Disk faults: I/O errors, a full disk and bit rot. */
 final class DiskFaults implements FaultFamily {
     private static final Call[] OTHER_CALLS = {
         Call.OPEN, Call.MAP, Call.RENAME, Call.TRUNCATE, Call.SYNC_DIRECTORY, Call.DELETE, Call.LIST, Call.READ
@@ -25,8 +25,8 @@ final class DiskFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
-        // After a failed write or force nobody knows what the broker has lost.
+    public boolean inject(Fault fault, SimBroker broker) {
+        // After a failed write or fsync, the broker may have lost data.
         boolean mayLose = fault.kind() != Fault.Kind.DISK_FULL;
         if (!broker.isRunning() || (mayLose && !nemesis.leavesIntactMember(broker))) {
             return false;
@@ -41,16 +41,16 @@ final class DiskFaults implements FaultFamily {
                 disk.failNth(Call.WRITE, nth, new IOException("injected: write"));
                 nemesis.reached("write failed");
             }
-            case FORCE_ERROR -> disk.failNth(Call.FORCE, nth, new IOException("injected: force"));
+            case FSYNC_ERROR -> disk.failNth(Call.FORCE, nth, new IOException("injected: force"));
             case CALL_ERROR -> {
                 Call call = OTHER_CALLS[fault.number() % OTHER_CALLS.length];
                 disk.failNth(call, 1 + fault.number() % 5, new IOException("injected: " + call));
-                nemesis.reached("another call of the disk failed");
+                nemesis.reached("other disk call failed");
             }
             case MAPPING_ERROR -> {
                 Call call = fault.number() % 2 == 0 ? Call.WRITE : Call.FORCE;
-                disk.failNth(call, DiskFaults::isMapped, nth, new InternalError("injected: a page cannot be had"));
-                nemesis.reached("page behind a mapping lost");
+                disk.failNth(call, DiskFaults::isMapped, nth, new InternalError("injected: mapped page inaccessible"));
+                nemesis.reached("mapped page inaccessible");
             }
             case READ_ONLY -> {
                 if (fault.number() % 2 == 0) {
@@ -70,7 +70,7 @@ final class DiskFaults implements FaultFamily {
         return true;
     }
 
-    /** The first batch of a closed segment changes, unless it was truncated or deleted already. */
+    /** Corrupts the first batch of a sealed segment, unless it has been truncated or deleted. */
     private boolean rot(Fault fault, SimBroker broker) {
         int partition = fault.number() % cluster.world().knobs().partitions();
         Mirror mirror = cluster.oracle().mirror(broker.id, partition);
@@ -79,9 +79,9 @@ final class DiskFaults implements FaultFamily {
         if (batch == null || batch.base() != offset || mirror.rotten != null) {
             return false;
         }
-        broker.damageBatch(partition, offset);
+        broker.corruptBatch(partition, offset);
         mirror.rot(offset);
-        nemesis.reached("stored batch changed by itself");
+        nemesis.reached("bit rot in a stored batch");
         return true;
     }
 
@@ -89,7 +89,6 @@ final class DiskFaults implements FaultFamily {
         return file.toString().endsWith(".log");
     }
 
-    /** Ends the faults of a disk. */
     static void heal(FaultyFileSystem disk) {
         disk.crashAt(Long.MAX_VALUE / 2);
         disk.heal();

@@ -8,13 +8,13 @@ import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A disk fails while its broker lives: others take over, and the replica comes back without a restart. */
+/** A disk fails under a live broker: other replicas take over, and the replica recovers without a restart. */
 final class DiskScenarios {
-    // ST-07, CP-11 c, R=3, minIsr=2: the leader's log cannot be forced, once.
+    // ST-07, CP-11 c: one fsync of the leader's log fails.
     void shouldHaveAnotherLeadWhenTheLogOfTheLeaderFailsAndTakeItBackLater() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker leader = scenario.leader();
-            SimBroker.BrokerProcess life = scenario.life(leader);
+            SimBroker.BrokerProcess process = scenario.process(leader);
             scenario.commit(5);
             fail(scenario, leader, Call.FORCE);
             scenario.send(3);
@@ -22,16 +22,16 @@ final class DiskScenarios {
             scenario.commit(5);
 
             scenario.awaitInSync(leader, true);
-            assertEquals(life, scenario.life(leader));
-            assertTrue(!leader.hasGivenUp());
+            assertEquals(process, scenario.process(leader));
+            assertTrue(!leader.hasFailed());
             scenario.commit(3);
             scenario.end();
         }
     }
 
-    // R=3, minIsr=2: the log of a follower fails: its leader drops it, and it comes back under the same registration.
+    // The follower leaves the ISR and rejoins under the same registration.
     void shouldFollowAgainAfterTheLogOfAFollowerFailed() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker leader = scenario.leader();
             SimBroker follower = scenario.replica(0, leader);
             long incarnation = SeenRecord.incarnationIn(scenario.record().isr(), follower.id);
@@ -47,9 +47,9 @@ final class DiskScenarios {
         }
     }
 
-    // R=2, minIsr=2: below its minimum the ISR keeps the failed member eligible, until that one begins a new life.
+    // Below min ISR, the failed member stays eligible until it starts a new incarnation.
     void shouldNotWaitForeverForAFailedMemberThatStaysEligible() {
-        try (Scenario scenario = Scenario.forced(3, 2, 2)) {
+        try (Scenario scenario = Scenario.fsynced(3, 2, 2)) {
             SimBroker leader = scenario.leader();
             SimBroker follower = scenario.replica(0, leader);
             fail(scenario, follower, Call.FORCE);
@@ -63,7 +63,6 @@ final class DiskScenarios {
         }
     }
 
-    // R=3, minIsr=2: a broker starts, and cannot open its log at first.
     void shouldOpenALogLaterThatCannotBeOpenedAtTheStart() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker follower = scenario.replica(0, scenario.leader());
@@ -83,8 +82,7 @@ final class DiskScenarios {
         }
     }
 
-    // R=3, minIsr=2: all are killed; the first one that is back is elected, and cannot open its log. It gives way as
-    // soon as another one is there.
+    // All brokers are killed. The first to return is elected, and resigns as soon as another is available.
     void shouldGiveWayWhenItIsElectedAndCannotOpenItsLog() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker first = scenario.leader();
@@ -108,10 +106,10 @@ final class DiskScenarios {
         }
     }
 
-    // R-02, R=3, minIsr=2: a leader that nobody follows has forced what nobody else has. It comes back as follower, and
-    // its disk has no space to note that the log gets shorter: so the log stays as it is, and is given up for a while.
-    void shouldGiveUpALogThatAFullDiskCannotTruncate() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // a former leader must truncate flushed records, but has no space to persist the truncation. The log stays
+    // unchanged and goes offline for a while.
+    void shouldTakeALogOfflineThatAFullDiskCannotTruncate() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(5);
             scenario.isolate(a);
@@ -120,7 +118,7 @@ final class DiskScenarios {
             assertEquals(10, a.recoveryPoints().get(SimClient.TOPIC + "-0"));
             scenario.kill(a);
             scenario.awaitOtherLeader(a);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.commit(1);
 
             a.disk()
@@ -131,7 +129,7 @@ final class DiskScenarios {
             scenario.cluster.oracle().onDiskFault(a);
             scenario.restart(a);
             scenario.await(
-                    "the log is given up",
+                    "the log is taken offline",
                     () -> scenario.cluster
                             .oracle()
                             .sometimes()
@@ -145,8 +143,7 @@ final class DiskScenarios {
         }
     }
 
-    // CP-03 e, R=3: the disk is full when a broker comes back that missed a deletion. To delete takes no space, and
-    // gives it.
+    // CP-03 e: deleting a log must not need free space.
     void shouldDeleteWhatItMissedWhenItsDiskIsFull() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             var created = scenario.client.client().createTopic("side", 2, 3, 2, false);
@@ -154,13 +151,13 @@ final class DiskScenarios {
             scenario.await("its part is there", () -> created.isDone() && away.logsOf("side") == 2);
             scenario.kill(away);
             var deleted = scenario.client.client().deleteTopic("side");
-            scenario.await("deleted", () -> !scenario.cluster.oracle().admin().lives("side"));
+            scenario.await("deleted", () -> !scenario.cluster.oracle().admin().exists("side"));
             away.disk().usableBytes(1 << 20);
 
             scenario.restart(away);
             scenario.await("its part is gone", () -> away.logsOf("side") == 0);
 
-            scenario.await("answered", deleted::isDone);
+            scenario.await("replyed", deleted::isDone);
             away.disk().usableBytes(1L << 40);
             scenario.awaitInSync(away, true);
             scenario.commit(3);
@@ -168,8 +165,7 @@ final class DiskScenarios {
         }
     }
 
-    // D-10, R=3, minIsr=2: a leader that nobody follows has more than retention keeps, and nothing of it is committed.
-    // Later it is, and goes.
+    // D-10: an isolated leader exceeds its retention size with uncommitted records.
     void shouldDeleteWhatRetentionDoesNotKeepWhenItIsCommitted() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -181,14 +177,14 @@ final class DiskScenarios {
             }
             scenario.runFor(40 * Scenario.SECOND_NS);
             assertEquals(0, scenario.log(a).start);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.commit(1);
             scenario.await("the beginning is deleted", () -> scenario.log(a).start > 0);
             scenario.end();
         }
     }
 
-    // D-11, R=3, minIsr=2: a broker dies at the moment at which its log was cut.
+    // D-11: the broker dies right after a truncation.
     void shouldNotFindAgainWhatWasTruncated() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker f = scenario.leader();
@@ -199,10 +195,10 @@ final class DiskScenarios {
             scenario.kill(f);
             scenario.awaitOtherLeader(f);
             scenario.commit(3);
-            scenario.mend(f);
+            scenario.heal(f);
             scenario.start(f);
             scenario.stepUntil(
-                    "the tail is cut",
+                    "the tail is truncated",
                     () -> scenario.cluster.oracle().sometimes().counts().containsKey("truncation"));
             scenario.kill(f);
             scenario.restart(f);
@@ -211,8 +207,7 @@ final class DiskScenarios {
         }
     }
 
-    // CO-13, R=3, minIsr=2: while a broker takes over as leader, one call of its disk fails, each in turn. Either it
-    // leads, or another one does; nobody is stuck half-way.
+    // CO-13: fails each disk call of a leadership change in turn. This broker or another must end up leading.
     void shouldHaveALeaderWhateverCallFailsWhileARoleChanges() {
         for (int nth = 1; nth <= 6; nth++) {
             try (Scenario scenario = new Scenario(3, 3, 2)) {

@@ -11,10 +11,9 @@ import io.tidemark.sim.History.Sent;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Who leads when leaders, controllers and all others die, and that nothing acknowledged is lost by it. */
+/** Leader elections after crashes of leaders, controllers or all brokers lose no acknowledged record. */
 final class ElectionScenarios {
-    // RP-01, R=2, minIsr=1: the follower restarts with an old high watermark, and the leader dies before it has
-    // fetched.
+    // RP-01: the follower restarts with a stale high watermark, and the leader dies before the first fetch.
     void shouldKeepCommittedRecordsWhenTheFollowerRestartsAndTheLeaderDies() {
         try (Scenario scenario = new Scenario(3, 2, 1)) {
             SimBroker leader = scenario.leader();
@@ -31,7 +30,7 @@ final class ElectionScenarios {
         }
     }
 
-    // RP-10, R=3, minIsr=2: the last replica standing takes records of acks LEADER, and then loses its tail.
+    // RP-10: the last replica accepts records with acks LEADER, and then loses its tail.
     void shouldNeitherCommitNorLoseAnythingWithTheLastReplicaStanding() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker c = scenario.leader();
@@ -44,7 +43,7 @@ final class ElectionScenarios {
             long committed = scenario.model().committedEnd();
             Sent rejected = scenario.send(1)[0];
             scenario.await("an outcome", () -> rejected.outcome != Outcome.PENDING);
-            // Its time may end while the leader is asked once more.
+            // The send may time out during a retry instead of being rejected.
             assertNotEquals(Outcome.OK, rejected.outcome);
             scenario.appendAtLeader();
             scenario.appendAtLeader();
@@ -62,7 +61,7 @@ final class ElectionScenarios {
         }
     }
 
-    // RP-16, R=3: all restart while nobody can be elected, and again before anybody was.
+    // RP-16: all brokers restart twice before any can be elected.
     void shouldKeepEverythingThroughRestartsWithoutALeader() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(10);
@@ -78,7 +77,7 @@ final class ElectionScenarios {
         }
     }
 
-    // RP-25, R=5, minIsr=1: the ISR shrinks to the leader, which acknowledges alone and dies: nobody takes its place.
+    // RP-25: the ISR shrinks to the leader, which commits alone and dies.
     void shouldStayWithoutALeaderRatherThanForgetWhatTheLastOneAcknowledged() {
         try (Scenario scenario = new Scenario(5, 5, 1)) {
             SimBroker a = scenario.leader();
@@ -87,7 +86,7 @@ final class ElectionScenarios {
             scenario.commit(3);
             assertEquals(1, scenario.record().isr().size());
             scenario.kill(a);
-            scenario.mend(a);
+            scenario.heal(a);
             int epoch = scenario.record().leaderEpoch();
             scenario.runFor(15 * SECOND_NS);
             assertEquals(epoch, scenario.record().leaderEpoch());
@@ -98,7 +97,7 @@ final class ElectionScenarios {
         }
     }
 
-    // R=3, minIsr=1: f+1 replicas survive f failures, also when both that fail lead, one after the other.
+    // f+1 replicas survive f failures.
     void shouldKeepEverythingWhenTwoLeadersInARowDie() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker first = scenario.leader();
@@ -115,7 +114,7 @@ final class ElectionScenarios {
         }
     }
 
-    // R=3: all processes are killed at once; the page caches live, so that nobody has lost anything.
+    // The page caches survive, so nothing is lost.
     void shouldKeepEverythingWhenAllProcessesAreKilledAtOnce() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(10);
@@ -128,7 +127,7 @@ final class ElectionScenarios {
         }
     }
 
-    // R=1: the only replica is killed with records that nothing has forced.
+    // The records have not been flushed.
     void shouldKeepEverythingWhenTheOnlyReplicaIsKilled() {
         try (Scenario scenario = new Scenario(3, 1, 1)) {
             SimBroker only = scenario.leader();
@@ -142,8 +141,7 @@ final class ElectionScenarios {
         }
     }
 
-    // R=3, minIsr=2: nobody reaches coordination. The policy is STOP: nothing is taken, nobody is elected, nothing
-    // lost.
+    // With the STOP policy there are no appends and no elections.
     void shouldTakeNothingWhileCoordinationIsLost() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(3);
@@ -157,13 +155,13 @@ final class ElectionScenarios {
             assertTrue(sent.outcome != Outcome.OK && atLeader.outcome != Outcome.OK, () -> sent + " " + atLeader);
             assertEquals(end, scenario.log(scenario.leader()).end());
             assertEquals(writes, scenario.cluster.oracle().recordWrites());
-            scenario.cluster.brokers().forEach(scenario::mendCoordination);
+            scenario.cluster.brokers().forEach(scenario::healCoordination);
             scenario.end();
         }
     }
 
-    // F05, R=3, minIsr=1: an older copy of a follower's folder is brought back; the follower must not lead before it
-    // has fetched what is missing, although nothing in the folder tells that it is old.
+    // F05: a follower's directory is restored from an older copy. Nothing in it shows its age, yet the follower must
+    // catch up before it leads.
     void shouldNotTrustADirectoryThatWasBroughtBack() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker leader = scenario.leader();
@@ -182,14 +180,14 @@ final class ElectionScenarios {
             scenario.kill(other);
             scenario.kill(leader);
             scenario.restart(follower);
-            SeenBroker life = requireNonNull(scenario.cluster.oracle().lastIncarnation(follower.id));
-            assertEquals(life.incarnation(), life.intactSince());
+            SeenBroker process = requireNonNull(scenario.cluster.oracle().lastIncarnation(follower.id));
+            assertEquals(process.incarnation(), process.intactSince());
             scenario.end();
             assertEquals(8, scenario.model().committedEnd());
         }
     }
 
-    // KIP-966, R=2, minIsr=1: A's machine lost power and is back, B is not: nobody leads until B is there.
+    // KIP-966: A returns after a power failure. The partition waits for B.
     void shouldNotElectAMemberThatMayHaveLostRecords() {
         try (Scenario scenario = new Scenario(3, 2, 1)) {
             SimBroker a = scenario.leader();
@@ -210,24 +208,23 @@ final class ElectionScenarios {
         }
     }
 
-    // C-01, R=3, minIsr=1: a controller elects, and is replaced before its write arrives, which is before the next
-    // one's.
+    // C-01: a deposed controller's write arrives before that of its successor.
     void shouldRejectTheElectionOfAControllerWhoseTermIsOver() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             scenario.commit(3);
             scenario.leadBesideTheController();
             SimBroker a = scenario.leader();
             SimBroker controller = scenario.controller();
-            SimCoordination next = scenario.life(scenario.replica(0, a, controller)).coordination;
+            SimCoordination next = scenario.process(scenario.replica(0, a, controller)).coordination;
             next.holdRecords();
             long term = scenario.cluster.oracle().controllerEpoch();
-            SimCoordination way = scenario.life(controller).coordination;
+            SimCoordination way = scenario.process(controller).coordination;
             way.holdCommits();
             scenario.kill(a);
-            scenario.await("the write is under way", () -> way.heldCommits() > 0);
+            scenario.await("the write is in flight", () -> way.heldCommits() > 0);
             scenario.cutFromCoordination(controller);
             scenario.await("the next term", () -> scenario.cluster.oracle().controllerEpoch() > term);
-            scenario.mendCoordination(controller);
+            scenario.healCoordination(controller);
             way.releaseCommits();
             scenario.runFor(SECOND_NS);
             next.releaseCommits();
@@ -237,8 +234,7 @@ final class ElectionScenarios {
         }
     }
 
-    // K-03, R=3, minIsr=1: a follower starts again while the watches of the others are interrupted; they begin anew
-    // with a list.
+    // K-03: a follower restarts while the other brokers' watches are interrupted.
     void shouldLearnFromAListWhatAnInterruptedWatchMissed() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             scenario.commit(3);
@@ -257,7 +253,7 @@ final class ElectionScenarios {
         }
     }
 
-    // L-11, R=3: the controller alone is refused in the name of a leader that lives.
+    // L-11: only the controller's connections to a live leader are refused.
     void shouldReplaceNoLeaderThatOnlyTheControllerFindsDead() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             scenario.commit(3);
@@ -272,15 +268,14 @@ final class ElectionScenarios {
         }
     }
 
-    // L-11, R=3, minIsr=2: the leader's process stands still for less than its session, and its connections break. The
-    // others ask whether it is dead: who does not answer is not.
-    void shouldKeepALeaderThatStandsStillForLessThanItsSession() {
+    // L-11: the leader pauses and its connections break. Silence is no evidence of death.
+    void shouldKeepALeaderThatPausesWithinItsSession() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(3);
             SimBroker a = scenario.leader();
             int epoch = scenario.record().leaderEpoch();
             long sessionNs = scenario.cluster.world().knobs().sessionTtl().toNanos();
-            scenario.life(a).pause(sessionNs * 2 / 3);
+            scenario.process(a).pause(sessionNs * 2 / 3);
             scenario.cutFromCoordination(a);
             for (SimBroker other : List.of(scenario.replica(0, a), scenario.replica(1, a))) {
                 assertTrue(scenario.cluster.network().reset(a.machine.host, other.machine.host) > 0);
@@ -288,7 +283,7 @@ final class ElectionScenarios {
             Sent sent = scenario.send(1)[0];
             scenario.runFor(sessionNs * 2 / 3);
             assertEquals(Outcome.PENDING, sent.outcome);
-            scenario.mendCoordination(a);
+            scenario.healCoordination(a);
             scenario.await("it is acknowledged", () -> sent.outcome == Outcome.OK);
             scenario.runFor(2 * sessionNs);
             assertEquals(epoch, scenario.record().leaderEpoch());
@@ -296,8 +291,7 @@ final class ElectionScenarios {
         }
     }
 
-    // KIP-966, I-12, R=3, minIsr=2: all machines lose power at once, and what was committed may be on no disk. When all
-    // are back, the one with the most leads, though it is the last of the assignment.
+    // KIP-966, I-12: once all brokers are back, the longest log leads, although it is last in the assignment.
     void shouldElectTheFarthestLogAfterAllLostTheirPower() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(10);
@@ -309,7 +303,8 @@ final class ElectionScenarios {
                     .filter(broker -> broker != farthest)
                     .forEach(scenario::start);
             scenario.runFor(20 * SECOND_NS);
-            Scenario.demand("I-17", scenario.record().leaderEpoch() == epoch, "nobody leads as long as one is missing");
+            Scenario.demand(
+                    "I-17", scenario.record().leaderEpoch() == epoch, "no broker leads as long as one is missing");
             scenario.start(farthest);
             scenario.awaitLeader(farthest);
             Scenario.demand("I-17", scenario.model().committedEnd() == 10, "nothing is lost");

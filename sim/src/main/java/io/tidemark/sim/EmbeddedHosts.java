@@ -37,7 +37,7 @@ final class EmbeddedHosts {
     }
 
     void onStarted(SimBroker broker) {
-        SimBroker.BrokerProcess host = broker.life();
+        SimBroker.BrokerProcess host = broker.process();
         if (!enabled || host == null || broker.id > HOSTS) {
             return;
         }

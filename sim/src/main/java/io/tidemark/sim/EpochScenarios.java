@@ -11,10 +11,10 @@ import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
 import java.util.Arrays;
 
-/** What belongs to a term that is over: tails that are cut, fetches that count no more, leaders that come back. */
+/** Leader epochs: truncation of diverged tails, stale fetches and returning leaders. */
 final class EpochScenarios {
-    // RP-06, R=3, minIsr=1: F misses an epoch, has a tail of the one before, and then its old leader leads again.
-    void shouldCutTheTailAlsoWhenTheLeaderIsTheSameAgain() {
+    // RP-06: F has an uncommitted tail and misses an epoch. Then its old leader leads again.
+    void shouldTruncateWhenTheSameLeaderIsReelected() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
@@ -27,12 +27,12 @@ final class EpochScenarios {
             scenario.kill(a);
             scenario.awaitLeader(b);
             scenario.commit(4);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.start(a);
             scenario.awaitInSync(a, true);
             scenario.kill(b);
             scenario.awaitLeader(a);
-            scenario.mend(f);
+            scenario.heal(f);
             scenario.await(
                     "F follows A again",
                     () -> scenario.log(f).epoch == scenario.record().leaderEpoch());
@@ -41,27 +41,27 @@ final class EpochScenarios {
         }
     }
 
-    // RP-24, R=3, minIsr=2: the leader stands still with records under way, and goes on when another one leads.
+    // RP-24: the leader pauses with records in flight, and resumes after it was replaced.
     void shouldAcknowledgeNothingOfAnEpochThatIsOver() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(3);
             scenario.send(20);
             scenario.runFor(300_000);
-            SimBroker.BrokerProcess life = scenario.life(a);
-            life.pause(8 * SECOND_NS);
+            SimBroker.BrokerProcess process = scenario.process(a);
+            process.pause(8 * SECOND_NS);
             scenario.cutFromCoordination(a);
             scenario.awaitOtherLeader(a);
             scenario.commit(5);
-            scenario.mendCoordination(a);
-            life.resume();
+            scenario.healCoordination(a);
+            process.resume();
             scenario.runFor(SECOND_NS);
             scenario.commit(1);
             scenario.end();
         }
     }
 
-    // RP-26, R=3, minIsr=2: the leader's machine loses power and its tail, and is back before its session ends.
+    // RP-26: the leader loses its tail in a power failure, and returns before its session expires.
     void shouldNotLetALeaderGoOnThatHasLostItsTail() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -78,8 +78,7 @@ final class EpochScenarios {
         }
     }
 
-    // KIP-903, R=3, minIsr=2: B starts again, and its leader cannot write that yet: what B fetches is not its old
-    // self's.
+    // KIP-903: B restarts, and the ISR still lists its previous incarnation.
     void shouldNotCountTheFetchesOfALaterProcess() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -88,7 +87,7 @@ final class EpochScenarios {
             scenario.commit(3);
             scenario.isolate(c);
             scenario.commit(1);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdCommits();
             scenario.kill(b);
             scenario.restart(b);
@@ -101,7 +100,7 @@ final class EpochScenarios {
         }
     }
 
-    // KIP-320, R=3, minIsr=1: F, with a tail of its own, asks its old leader in the old epoch; that one leads again.
+    // KIP-320: F has a diverged tail and fetches with the old epoch from a leader that was re-elected.
     void shouldNotCountAFetchOfAnEpochThatIsOver() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -115,19 +114,19 @@ final class EpochScenarios {
             scenario.kill(a);
             scenario.awaitLeader(b);
             scenario.commit(1);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.start(a);
             scenario.awaitInSync(a, true);
             scenario.kill(b);
             scenario.awaitLeader(a);
-            scenario.mend(f, a);
+            scenario.heal(f, a);
             scenario.runFor(SECOND_NS);
             scenario.end();
         }
     }
 
-    // KIP-279, R=3, minIsr=1: two leaders in a row leave a tail that the third one lacks, and the second one has both.
-    void shouldCutTheTailsThatTwoLeadersInARowLeft() {
+    // KIP-279: the second leader has both tails, and the third has neither.
+    void shouldTruncateTheTailsOfTwoSuccessiveLeaders() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
@@ -143,16 +142,16 @@ final class EpochScenarios {
             scenario.kill(b);
             scenario.awaitLeader(c);
             scenario.commit(2);
-            scenario.mend(b, c);
+            scenario.heal(b, c);
             scenario.restart(b);
             scenario.end();
             assertTrue(scenario.cluster.oracle().sometimes().counts().containsKey(Sometimes.TWO_EPOCHS_CUT));
         }
     }
 
-    // KIP-279, R=3, minIsr=2: F led twice, and between that B did; each left a tail that the other one lacks. F finds
-    // where their logs part in two rounds, and may not believe B's high watermark before.
-    void shouldCutTailsOfSeveralEpochsInRounds() {
+    // KIP-279: F, B and F led in turn, each leaving a tail. F needs two rounds to find the divergence, and must ignore
+    // B's high watermark until then.
+    void shouldTruncateSeveralEpochsInRounds() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker f = scenario.leader();
             SimBroker b = scenario.replica(0, f);
@@ -175,14 +174,14 @@ final class EpochScenarios {
             scenario.awaitLeader(b);
             scenario.restart(c);
             scenario.commit(3);
-            scenario.mend(f, b);
+            scenario.heal(f, b);
             scenario.restart(f);
             scenario.awaitInSync(f, true);
             scenario.end();
         }
     }
 
-    // KIP-320, R=3, minIsr=1: one process leads twice; F, with a tail of the first time, has not heard of the second.
+    // KIP-320: one process leads twice. F has a tail from the first epoch and has not seen the second.
     void shouldNotCountAFetchOfTheEpochInWhichTheSameProcessLedBefore() {
         try (Scenario scenario = new Scenario(5, 3, 1)) {
             SimBroker controller = scenario.awaitFreeController();
@@ -196,29 +195,28 @@ final class EpochScenarios {
             scenario.appendAtLeader();
             scenario.await("F has the tail", () -> scenario.log(f).end() == 3);
             scenario.isolate(f);
-            scenario.life(f).coordination.holdReads();
-            scenario.rejectByAll(a);
+            scenario.process(f).coordination.holdReads();
+            scenario.refuseFromAll(a);
             scenario.cluster.network().speedUp(a.machine.host, b.machine.host);
             scenario.awaitLeader(b);
             assertEquals(2, scenario.log(b).end());
             scenario.commit(1);
-            scenario.acceptByAll(a);
+            scenario.acceptFromAll(a);
             scenario.awaitInSync(a, true);
             scenario.kill(b);
             scenario.awaitLeader(a);
             assertEquals(controller, scenario.controller());
             assertFalse(scenario.isInSync(f));
-            scenario.mend(f, a);
+            scenario.heal(f, a);
             scenario.runFor(3 * SECOND_NS);
             assertFalse(scenario.isInSync(f));
-            scenario.life(f).coordination.releaseReads();
+            scenario.process(f).coordination.releaseReads();
             scenario.end();
         }
     }
 
-    // D-12, R=3, minIsr=2: a leader that was cut off takes the end off its log while somebody still looks at it, and
-    // follows. What was leased stays what it was.
-    void shouldKeepWhatIsLookedAtWhenALogIsTruncated() {
+    // D-12: a deposed leader truncates records that a reader has leased. The leased bytes must not change.
+    void shouldKeepLeasedBytesWhenALogIsTruncated() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             LogSlice leased = new LogSlice();
             SimBroker a = scenario.leader();
@@ -232,8 +230,8 @@ final class EpochScenarios {
             scenario.cutFromCoordination(a);
             scenario.awaitOtherLeader(a);
             scenario.commit(3);
-            scenario.mendCoordination(a);
-            scenario.mend(a);
+            scenario.healCoordination(a);
+            scenario.heal(a);
             scenario.awaitInSync(a, true);
             scenario.runFor(2 * Scenario.SECOND_NS);
             Scenario.demand("D-12", Arrays.equals(before, bytesOf(leased)), "what is leased stays");

@@ -14,16 +14,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What agents, lanes and logs may fail by: a fault that was injected (R-02). Whatever else is thrown is a bug, which
- * the next start of the broker would hide. A log that has failed takes nothing more (D-05).
+ * Checks that agents, lanes and logs fail only because of injected faults (R-02). Any other exception is a bug that a
+ * restart would hide. Also checks that a failed log accepts no appends (D-05).
  */
 final class FailureRules {
-    /** It takes a full disk at a truncation, which seeds hardly ever draw: a story of DiskScenarios reaches it. */
-    static final String WORKING_LOG_GIVEN_UP = "log given up that works";
+    /** Needs a full disk during a truncation. Seeds rarely reach this; {@link DiskScenarios} does. */
+    static final String WORKING_LOG_GIVEN_UP = "healthy log taken offline";
 
     private final SimCluster cluster;
-    private final Map<Integer, String> gaveUp = new TreeMap<>();
-    /** Logs that failed, and were judged, with the ends that they had then. */
+    private final Map<Integer, String> failedBrokers = new TreeMap<>();
+    /** The failed logs already checked, with their end offsets at the time. */
     private final IdentityHashMap<Log, Long> failed = new IdentityHashMap<>();
 
     /** While set, brokers are expected to stop. */
@@ -33,29 +33,28 @@ final class FailureRules {
         this.cluster = cluster;
     }
 
-    /** Brokers that cannot go on until they are started again, and why. */
-    Map<Integer, String> gaveUp() {
-        return gaveUp;
+    /** Returns the brokers that need a restart, with the reasons. */
+    Map<Integer, String> failedBrokers() {
+        return failedBrokers;
     }
 
     void onDied(SimBroker broker) {
-        gaveUp.remove(broker.id);
+        failedBrokers.remove(broker.id);
     }
 
-    /** Looks at a process after a step. */
-    void judge(SimBroker broker) {
-        SimBroker.BrokerProcess life = broker.life();
-        if (life == null || broker.disk().hasCrashed()) {
+    void check(SimBroker broker) {
+        SimBroker.BrokerProcess process = broker.process();
+        if (process == null || broker.disk().hasCrashed()) {
             return;
         }
-        if (life.coordination.writesToBackup() > 0) {
+        if (process.coordination.writesToBackup() > 0) {
             throw new SimViolation("C-09", "a broker wrote to a store older than its disk: broker=" + broker.id);
         }
-        List<Path> failures = life.newFailures();
-        for (LaneAgent lane : life.broker.lanes()) {
+        List<Path> failures = process.newFailures();
+        for (LaneAgent lane : process.broker.lanes()) {
             Throwable cause = LaneView.fenceCause(lane);
             if (cause != null) {
-                onGaveUp(broker, lane.roleName() + " failed", cause);
+                onFailed(broker, lane.roleName() + " failed", cause);
             }
             LaneView.forEachFailed(lane, (partition, log) -> {
                 Long end = failed.putIfAbsent(log, log.logEndOffset());
@@ -64,48 +63,47 @@ final class FailureRules {
                 } else if (end != null && log.logEndOffset() > end) {
                     throw new SimViolation(
                             "D-05",
-                            "a log went on after it had failed: broker=" + broker.id + ", partition=" + partition
+                            "a log changed after it had failed: broker=" + broker.id + ", partition=" + partition
                                     + ", end=" + end + ", now=" + log.logEndOffset());
                 }
             });
         }
-        if (life.broker.conductor().isFailed() && !gaveUp.containsKey(broker.id)) {
-            note(broker, "its conductor gave up");
-            // It says why in its log only. By itself it refuses a folder that takes no new life.
-            if (!broker.hasDiskFailed() && !life.coordination.isRolledBack() && !isStoreRolledBack) {
-                throw new SimViolation("R-02", "a conductor gave up, and no disk had failed: broker=" + broker.id);
+        if (process.broker.conductor().isFailed() && !failedBrokers.containsKey(broker.id)) {
+            recordFailure(broker, "its conductor failed");
+            // The reason is only logged. A conductor may fail if it cannot persist a new incarnation.
+            if (!broker.hasDiskFailed() && !process.coordination.isRolledBack() && !isStoreRolledBack) {
+                throw new SimViolation("R-02", "a conductor failed, and no disk had failed: broker=" + broker.id);
             }
         }
     }
 
     /**
-     * A log that works is given up too, when it cannot be read or, on a full disk, truncated: then a call of its disk
-     * has failed in this very step, for a file that it needs.
+     * A healthy log also goes offline if it cannot be read or truncated. A disk call on one of its files must then have
+     * failed in this step.
      */
     private void checkLog(SimBroker broker, PartitionId partition, Log log, List<Path> failures) {
         Throwable cause = causeOf(log);
         if (cause != null || failures.stream().noneMatch(file -> broker.isNeededBy(log, file))) {
-            require(broker, "the log of " + partition + " was given up, failed calls=" + failures, cause);
+            require(broker, "the log of " + partition + " was taken offline, failed calls=" + failures, cause);
         } else {
             cluster.oracle().sometimes().reached(WORKING_LOG_GIVEN_UP);
         }
     }
 
-    /** Whether a disk has changed bytes of a replica: that may be found when they are no part of its log any more. */
+    /** Includes past corruption, which may be detected after the bytes have left the log. */
     private boolean hasRotted(SimBroker broker, PartitionId partition) {
         return partition.topicId().equals(cluster.oracle().admin().loadedId())
                 && cluster.oracle().mirror(broker.id, partition.partition()).hasRotted;
     }
 
-    /** A broker cannot go on until it is started again. */
-    void onGaveUp(SimBroker broker, String what, Throwable thrown) {
-        if (!gaveUp.containsKey(broker.id)) {
-            note(broker, what + ": " + thrown);
+    void onFailed(SimBroker broker, String what, Throwable thrown) {
+        if (!failedBrokers.containsKey(broker.id)) {
+            recordFailure(broker, what + ": " + thrown);
             require(broker, what, thrown);
         }
     }
 
-    /** A broker did not start, or did not stop in good order. */
+    /** Called when a broker fails to start or to shut down cleanly. */
     void onRejected(SimBroker broker, String what, Throwable thrown) {
         cluster.world().trace().line("broker " + broker.id + " " + what + ": " + thrown.getMessage());
         if (!broker.disk().hasCrashed()) {
@@ -113,9 +111,9 @@ final class FailureRules {
         }
     }
 
-    private void note(SimBroker broker, String why) {
-        gaveUp.put(broker.id, why);
-        cluster.world().trace().line("broker " + broker.id + " gave up: " + why);
+    private void recordFailure(SimBroker broker, String why) {
+        failedBrokers.put(broker.id, why);
+        cluster.world().trace().line("broker " + broker.id + " failed: " + why);
     }
 
     private static void require(SimBroker broker, String what, @Nullable Throwable thrown) {
@@ -135,7 +133,6 @@ final class FailureRules {
         return false;
     }
 
-    /** What a log that failed says to whoever wants more of it. */
     private static @Nullable Throwable causeOf(Log log) {
         try {
             log.flush(0);

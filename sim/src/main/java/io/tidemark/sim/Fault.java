@@ -1,152 +1,153 @@
 package io.tidemark.sim;
 
 /**
- * One thing that goes wrong in a run, planned before it, so that a shorter list of the same faults can be tried.
+ * A planned fault. Faults are planned before the run, so that a failing plan can be shrunk.
  *
- * @param atNs when, from the start of the run
- * @param kind what
- * @param broker whom it meets
- * @param other the other end of a path
- * @param durationNs how long it lasts
- * @param number what else there is to choose
+ * @param atNs the time since the start of the run
+ * @param kind the kind of fault
+ * @param broker the affected broker
+ * @param other the other end of a network path
+ * @param durationNs the duration
+ * @param number a random value for any further choice
  */
 record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int number) {
-    /** Kinds of faults, each with its number (F01 and on). */
+    /** The kinds of faults, with their ids in docs/FAULTS.md. */
     enum Kind {
         /** F01, F04: the process is killed and started again. */
         KILL(Family.PROCESS),
         /** F01, F04: the process that leads a partition is killed and started again. */
         KILL_LEADER(Family.PROCESS),
-        /** F01: the process dies inside a call of its disk. */
+        /** F01: the process dies during a disk call. */
         CRASH_IN_DISK_CALL(Family.PROCESS),
-        /** F02, F11: power fails; what was not forced is lost. */
+        /** F02, F11: power fails, and unflushed data is lost. */
         POWER(Family.PROCESS),
-        /** F03, F09: the process stands still. */
+        /** F03, F09: the process pauses. */
         PAUSE(Family.PROCESS),
-        /** F06: the broker is stopped in good order and started again. */
+        /** F06: the broker shuts down cleanly and restarts. */
         STOP(Family.PROCESS),
-        /** F24, F28: a path is cut both ways. */
+        /** F24, F28: a network partition between two brokers. */
         CUT(Family.NETWORK),
-        /** F28: a path is cut one way. */
+        /** F28: a one-way network partition. */
         CUT_ONE_WAY(Family.NETWORK),
-        /** F28, F30: a broker is cut from all others. */
+        /** F28, F30: a broker is partitioned from all others. */
         ISOLATE(Family.NETWORK),
-        /** F30: a broker is cut from the clients. */
+        /** F30: a broker is partitioned from the clients. */
         CUT_CLIENTS(Family.NETWORK),
-        /** F31: connections are reset in the middle of what they send. */
+        /** F31: connections are reset in mid-stream. */
         RESET(Family.NETWORK),
-        /** F33: batches are damaged on their way. */
-        DAMAGE(Family.NETWORK),
-        /** F31, F34: something refuses connections in the name of a broker that lives. */
+        /** F33: batches are corrupted in transit. */
+        CORRUPT_IN_TRANSIT(Family.NETWORK),
+        /** F31, F34: connections to a live broker are refused. */
         REFUSE(Family.NETWORK),
         /** F32: a path is slow. */
         SLOW(Family.NETWORK),
         /** F09: a machine is slow. */
         SLOW_MACHINE(Family.PROCESS),
-        /** F30, F40: a broker does not reach coordination, and knows. */
+        /** F30, F40: a broker is disconnected from the coordination service. */
         COORDINATION_DOWN(Family.COORDINATION),
-        /** F40: a broker's messages to coordination vanish. */
+        /** F40: a broker's coordination requests are silently dropped. */
         COORDINATION_SILENT(Family.COORDINATION),
-        /** F40: nobody reaches coordination. */
+        /** F40: all brokers lose the coordination service. */
         COORDINATION_ALL_DOWN(Family.COORDINATION),
-        /** F39: the service ends a session. */
+        /** F39: the service expires a session. */
         EXPIRE(Family.COORDINATION),
         /** F41: a request is lost. */
         LOSE_REQUEST(Family.COORDINATION),
-        /** F41: an answer is lost, the write is applied. */
-        LOSE_ANSWER(Family.COORDINATION),
-        /** F41: writes are applied, and their writer does not learn it. */
-        LOSE_WRITE_ANSWER(Family.COORDINATION),
-        /** F41: a request is applied long after its sender gave it up. */
+        /** F41: a request is applied, but its reply is lost. */
+        LOSE_REPLY(Family.COORDINATION),
+        /** F41: the replies to writes are lost. */
+        LOSE_WRITE_REPLY(Family.COORDINATION),
+        /** F41: a request is applied long after it timed out. */
         DELAY_REQUEST(Family.COORDINATION),
-        /** F43: watches are told late. */
+        /** F43: watch events are delayed. */
         HOLD_WATCHES(Family.COORDINATION),
-        /** F44: watches start anew. */
+        /** F44: watches restart from a snapshot. */
         RESYNC(Family.COORDINATION),
         /** F14: a write fails. */
         WRITE_ERROR(Family.DISK),
-        /** F15: a force fails. */
-        FORCE_ERROR(Family.DISK),
+        /** F15: an fsync fails. */
+        FSYNC_ERROR(Family.DISK),
         /** F16: the disk is full for a while. */
         DISK_FULL(Family.DISK),
-        /** F01: a client is killed, and another begins. */
+        /** F01: a client is killed and replaced. */
         KILL_CLIENT(Family.CLIENT),
         /** F35: the wall clock jumps. */
         CLOCK_JUMP(Family.PROCESS),
-        /** F51: a partition is to have other replicas. */
+        /** F51: a partition is reassigned. */
         MOVE(Family.ADMIN),
-        /** F51: moves are to be undone. */
+        /** F51: reassignments are cancelled. */
         CANCEL_MOVES(Family.ADMIN),
-        /** F51: preferred leaders are to lead. */
+        /** F51: a preferred leader election. */
         ELECT_PREFERRED(Family.ADMIN),
-        /** F51: a topic is to have another minimum of in-sync replicas. */
+        /** F51: a topic's min ISR changes. */
         ALTER_TOPIC(Family.ADMIN),
-        /** F51: a topic is to be made, or to have more partitions. */
+        /** F51: a topic is created or gains partitions. */
         MAKE_TOPIC(Family.ADMIN),
-        /** F51: a topic is to be deleted, and maybe made again at once. */
+        /** F51: a topic is deleted, and sometimes recreated at once. */
         DELETE_TOPIC(Family.ADMIN),
 
-        // Those from here on are drawn beside the others, so that a seed stays the run that it was before they came.
+        // Each group below has its own random stream, so that adding one leaves the other faults of a seed unchanged.
+        // The first is used in half of the runs.
 
-        /** F09: one agent of a process stands still while the others go on. */
+        /** F09: one agent of a process stalls. */
         STALL(Family.PROCESS),
-        /** F11, F12, F13: power fails; of what was not forced any part is left, by sectors and by names. */
+        /** F11, F12, F13: power fails, and a random subset of unflushed sectors and directory entries survives. */
         POWER_TORN(Family.PROCESS),
         /** F04: the process is killed and starts at another address. */
-        CHANGE_ADDRESS(Family.FOLDER),
+        CHANGE_ADDRESS(Family.DIRECTORY),
         /** F05: the process is killed and starts with an empty disk. */
-        EMPTY_DISK(Family.FOLDER),
-        /** F05: the process is killed and starts with an older copy of its folder. */
-        OLD_FOLDER(Family.FOLDER),
-        /** F19, F20: the process is killed; files that its logs can replace are damaged, empty or gone at its start. */
-        DAMAGE_FILES(Family.FOLDER),
-        /** F14, F21: a call of the disk that is no write fails. */
+        EMPTY_DISK(Family.DIRECTORY),
+        /** F05: the process restarts on an older copy of its data directory. */
+        OLD_DIRECTORY(Family.DIRECTORY),
+        /** F19, F20: the process restarts with derived files corrupt, empty or missing. */
+        CORRUPT_FILES(Family.DIRECTORY),
+        /** F14, F21: a disk call other than a write fails. */
         CALL_ERROR(Family.DISK),
-        /** F16, F22: nothing can be written for a while, for want of space or of leave. */
+        /** F16, F22: all writes fail for a while, for lack of space or permission. */
         READ_ONLY(Family.DISK),
-        /** F08: a page behind a mapping cannot be had. */
+        /** F08: access to a mapped page fails. */
         MAPPING_ERROR(Family.DISK),
-        /** F29: a path is cut and healed again and again. */
+        /** F29: a network path flaps. */
         FLAP(Family.NETWORK),
-        /** F34: the name of a machine is not resolved. */
+        /** F34: a host name does not resolve. */
         UNRESOLVED(Family.NETWORK),
-        /** F38: a client's wall clock jumps, and with it the times of its records. */
+        /** F38: a client's wall clock jumps, and so do its record timestamps. */
         CLIENT_CLOCK(Family.CLIENT),
-        /** F52: a consumer goes back to where it was before. */
+        /** F52: a consumer seeks backwards. */
         SEEK(Family.CLIENT),
 
-        // Those from here on are drawn for one run of four, beside all others.
+        // Used in one run in four.
 
-        /** F47: the service refuses a number of calls, of which it takes only so many at once. */
-        REFUSE_CALLS(Family.STORE),
-        /** F48: there are many partitions, and all that a broker leads lose their leader with it. */
+        /** F47: the service throttles requests. */
+        THROTTLE_CALLS(Family.STORE),
+        /** F48: a broker that leads many partitions dies. */
         HERD(Family.STORE),
-        /** F49: a person writes to the store what belongs there, what does not, and what nobody can read. */
+        /** F49: an operator writes valid, unrelated or malformed values to the store. */
         EDIT_STORE(Family.STORE),
 
-        // Those from here on are drawn for one run of four as well, but for none that a test names.
+        // Used in one run in four, independently of the previous group.
 
-        /** F03: the process stands still for ten times the life of its session. */
+        /** F03: the process pauses for ten session timeouts. */
         LONG_PAUSE(Family.PROCESS),
-        /** F29: all paths of a broker come and go, each in its own time. */
+        /** F29: all network paths of a broker flap independently. */
         FLAP_ALL(Family.NETWORK),
-        /** F52: a consumer reads now and then only. */
+        /** F52: a consumer polls rarely. */
         SLOW_CONSUMER(Family.CLIENT),
-        /** F19: a bit of a closed segment changes, which nobody may ever read. */
+        /** F19: a bit flips in a sealed segment that may never be read. */
         ROT(Family.DISK),
 
-        // Those from here on are the newest, drawn for one run of five, and for none that a test names either.
+        // Used in one run in five.
 
-        /** F05: the process is killed, and somebody starts another broker with its folder, which has to refuse. */
-        FOREIGN_FOLDER(Family.FOLDER),
-        /** F34: the name of a machine leads to another one. */
+        /** F05: another broker is started on this broker's data directory, and must reject it. */
+        FOREIGN_DIRECTORY(Family.DIRECTORY),
+        /** F34: a host name resolves to the wrong machine. */
         MISDIRECT(Family.NETWORK),
-        /** F36: the monotonic clock of a machine goes much faster or slower than sessions allow for. */
+        /** F36: a monotonic clock drifts more than sessions tolerate. */
         CLOCK_RATE(Family.PROCESS),
-        /** F45: sessions live longer than their time, as when the service has a new leader. */
+        /** F45: sessions outlive their timeout, as after a leader change in the service. */
         KEEP_SESSIONS(Family.COORDINATION),
         /** F49: the process restarts and finds an earlier revision of the store. Drawn only by plans that name it. */
-        ROLL_BACK_STORE(Family.FOLDER);
+        ROLL_BACK_STORE(Family.DIRECTORY);
 
         private final Family family;
 
@@ -154,41 +155,36 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
             this.family = family;
         }
 
-        /** Who does it. */
         Family family() {
             return family;
         }
 
-        /** Whether runs are made of it, and of some others of its like. */
+        /** Returns whether the kind is in the main group. The following methods identify the other groups, in order. */
         boolean isUsual() {
             return compareTo(STALL) < 0 && family != Family.ADMIN;
         }
 
-        /** Whether it is drawn by chance of its own. */
         boolean isDrawnBeside() {
             return compareTo(STALL) >= 0 && compareTo(LONG_PAUSE) < 0 && !isRare();
         }
 
-        /** Whether it is drawn for few runs only. */
         boolean isRare() {
             return family == Family.STORE;
         }
 
-        /** Whether it came after the seeds that tests name, which must not have it. */
         boolean isLate() {
-            return compareTo(LONG_PAUSE) >= 0 && compareTo(FOREIGN_FOLDER) < 0;
+            return compareTo(LONG_PAUSE) >= 0 && compareTo(FOREIGN_DIRECTORY) < 0;
         }
 
-        /** Whether it came after those. */
         boolean isNewest() {
-            return compareTo(FOREIGN_FOLDER) >= 0 && this != ROLL_BACK_STORE;
+            return compareTo(FOREIGN_DIRECTORY) >= 0 && this != ROLL_BACK_STORE;
         }
     }
 
-    /** What a fault is done to. */
+    /** The component that a fault affects. */
     enum Family {
         PROCESS,
-        FOLDER,
+        DIRECTORY,
         NETWORK,
         DISK,
         COORDINATION,

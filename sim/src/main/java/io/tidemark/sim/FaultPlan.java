@@ -7,18 +7,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
-/** Draws the faults of a seed: a few kinds, so that each run is odd in its own way, and how many of them. */
+/** Generates the faults of a seed. Each run uses only a few kinds, so that runs differ widely. */
 final class FaultPlan {
     private static final long SECOND_NS = 1_000_000_000L;
     private static final int KINDS_MIN = 4;
 
     private FaultPlan() {}
 
-    /**
-     * Draws the faults that happen within a time.
-     *
-     * @param plan kinds to draw from, with blanks between them; empty for any
-     */
+    /** The plan lists the permitted kinds, separated by spaces; an empty plan permits all. */
     static List<Fault> of(long seed, String plan, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed0004L);
         List<Fault.Kind> kinds = plan.isEmpty() ? anyKinds(random) : named(plan);
@@ -38,35 +34,35 @@ final class FaultPlan {
         return faults;
     }
 
-    /** A third of the seeds have administration at random beside their faults. */
+    /** Adds random admin requests to a third of the seeds. */
     private static List<Fault> administration(long seed, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed0005L);
         int count = random.nextInt(3) == 0 ? 4 + random.nextInt(12) : 0;
         return some(random, count, kind -> kind.family() == Fault.Family.ADMIN, knobs, withinNs);
     }
 
-    /** Half of the seeds have a few faults of other kinds beside theirs. */
+    /** Applies to half of the seeds. */
     private static List<Fault> beside(long seed, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed000dL);
         int count = random.nextBoolean() ? 2 + random.nextInt(5) : 0;
         return some(random, count, Fault.Kind::isDrawnBeside, knobs, withinNs);
     }
 
-    /** A quarter of the seeds have some of the rare kinds. */
+    /** Applies to a quarter of the seeds. */
     private static List<Fault> rare(long seed, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed000eL);
         int count = random.nextInt(4) == 0 ? 1 + random.nextInt(5) : 0;
         return some(random, count, Fault.Kind::isRare, knobs, withinNs);
     }
 
-    /** A quarter of the seeds have some of the newest kinds, by this salt none that a test names. */
+    /** Applies to a quarter of the seeds. The salt is chosen to exclude the regression seeds. */
     private static List<Fault> late(long seed, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed2d63L);
         int count = random.nextInt(4) == 0 ? 1 + random.nextInt(3) : 0;
         return some(random, count, Fault.Kind::isLate, knobs, withinNs);
     }
 
-    /** A fifth of the seeds have some of those that came last, again none that a test names. */
+    /** Applies to a fifth of the seeds, also excluding the regression seeds. */
     private static List<Fault> newest(long seed, Knobs knobs, long withinNs) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed23fcL);
         int count = random.nextInt(5) == 0 ? 1 + random.nextInt(3) : 0;
@@ -101,7 +97,7 @@ final class FaultPlan {
                 }
             }
         }
-        // Without the end of a leader's process a run seldom sees a leader change, and then says little.
+        // Unless a leader is killed, a run rarely has a leader change.
         if (!kinds.contains(Fault.Kind.KILL_LEADER)) {
             kinds.add(Fault.Kind.KILL_LEADER);
         }

@@ -9,13 +9,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Everything that clients sent and read, and the check of it as a whole: what a user could see, with no look inside.
- * In the manner of the queue checker of Jepsen's Redpanda test (CL-12), in our own words: an offset has one value; each
- * acknowledged record at or below the highest offset read has been read; nothing refused for good is ever read; the
- * records of one producer in one partition stand in the order of their sends; none stands twice.
+ * Records what clients sent and read, and checks it as a black box, like the queue checker in Jepsen's Redpanda test
+ * (CL-12). Each offset has one value. Every acknowledged record up to the highest offset read has been read. No
+ * definitely rejected record is read. A producer's records appear in a partition once and in order.
  */
 final class History {
-    /** What became of a send. */
+    /** The outcome of a send. */
     enum Outcome {
         PENDING,
         OK,
@@ -23,7 +22,7 @@ final class History {
         UNKNOWN
     }
 
-    /** One record. */
+    /** A sent record. */
     static final class Sent {
         final long id;
         final int producer;
@@ -32,7 +31,7 @@ final class History {
         final boolean idempotent;
         Outcome outcome = Outcome.PENDING;
         long offset = -1;
-        /** Whether it was committed, and then given up for a leader that lacked it. */
+        /** Whether the record was committed and then lost in an unclean election. */
         boolean isLost;
 
         Sent(long id, int producer, int partition, boolean waitsForAll, boolean idempotent) {
@@ -86,12 +85,11 @@ final class History {
 
     Sent record(long id) {
         if (id < 0 || id >= sent.size()) {
-            throw new SimViolation("I-11", "a record that nobody sent was read: id=" + id);
+            throw new SimViolation("I-11", "a record that was never sent was read: id=" + id);
         }
         return sent.get((int) id);
     }
 
-    /** A consumer was given a record. */
     void onRead(int partition, long offset, long id) {
         Long before = read.computeIfAbsent(partition, key -> new TreeMap<>()).putIfAbsent(offset, id);
         if (before != null && before != id) {
@@ -105,7 +103,7 @@ final class History {
         }
     }
 
-    /** Records of a partition from an offset on are given up; what is read there from now on is something else. */
+    /** Marks the records from an offset on as lost. Later reads at these offsets return other records. */
     void lose(int partition, long fromOffset, List<Long> ids) {
         ids.forEach(id -> record(id).isLost = true);
         TreeMap<Long, Long> values = read.get(partition);
@@ -114,7 +112,6 @@ final class History {
         }
     }
 
-    /** Checks the whole. */
     void check() {
         Map<Long, Long> placeOf = new HashMap<>();
         read.forEach((partition, values) -> {
@@ -122,7 +119,7 @@ final class History {
             values.forEach((offset, id) -> {
                 Sent record = record(id);
                 if (record.outcome == Outcome.REFUSED) {
-                    throw new SimViolation("I-18", "refused for good, yet read at offset " + offset + ": " + record);
+                    throw new SimViolation("I-18", "definitely rejected, yet read at offset " + offset + ": " + record);
                 }
                 Long place = placeOf.putIfAbsent(id, offset);
                 if (place != null && record.idempotent) {
@@ -148,12 +145,11 @@ final class History {
         }
     }
 
-    /** Whether a record must be there. */
     private static boolean isKept(Sent record) {
         return record.outcome == Outcome.OK && record.waitsForAll && !record.isLost;
     }
 
-    /** Every acknowledged record of acks ALL was read by somebody: for the end of a run, when all was read. */
+    /** Checks, at the end of a run, that every record acknowledged with acks ALL was read. */
     void checkAllRead() {
         for (Sent record : sent) {
             if (isKept(record)) {
@@ -169,7 +165,7 @@ final class History {
         }
     }
 
-    /** The value of a record: its number, then as many bytes as wanted. */
+    /** Returns a record value: the id, followed by padding. */
     static byte[] value(long id, int length) {
         ByteBuffer value = ByteBuffer.allocate(Math.max(Long.BYTES, length));
         value.putLong(id);

@@ -7,9 +7,9 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
 
-/** Who is in sync, who may join, and what counts while a change of that is under way. */
+/** ISR membership, and commits while an ISR change is in flight. */
 final class IsrScenarios {
-    // RP-03, R=3, minIsr=1: C lags behind what the old leader had committed, and the new one knows less of that.
+    // RP-03: C lacks committed records, and the new leader's high watermark is stale.
     void shouldNotLetALaggardBackBeforeItHasWhatTheOldLeaderCommitted() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -21,7 +21,7 @@ final class IsrScenarios {
             scenario.commit(10);
             scenario.kill(a);
             scenario.awaitLeader(b);
-            scenario.mend(c);
+            scenario.heal(c);
             scenario.awaitInSync(c, true);
             assertTrue(
                     scenario.log(c).end() >= 13,
@@ -33,7 +33,7 @@ final class IsrScenarios {
         }
     }
 
-    // RP-11, R=3, minIsr=2: the write that lets B join is late, and B has lost everything by then.
+    // RP-11: the write that adds B is delayed until B has lost its disk.
     void shouldRejectTheJoinOfAReplicaThatHasLostEverythingMeanwhile() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -41,10 +41,10 @@ final class IsrScenarios {
             scenario.isolate(b);
             scenario.commit(5);
             scenario.awaitInSync(b, false);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdCommits();
-            scenario.mend(b);
-            scenario.await("the write is under way", () -> way.heldCommits() > 0);
+            scenario.heal(b);
+            scenario.await("the write is in flight", () -> way.heldCommits() > 0);
             scenario.replaceDisk(b);
             way.releaseCommits();
             scenario.awaitInSync(b, true);
@@ -55,7 +55,7 @@ final class IsrScenarios {
         }
     }
 
-    // RP-17 (a), (d): an idle topic for ten lag times, then single records far apart: nobody leaves the ISR.
+    // RP-17 (a), (d): the topic is idle for ten lag limits, and then receives occasional records.
     void shouldNotChangeTheIsrOfAnIdleTopic() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.commit(1);
@@ -70,7 +70,7 @@ final class IsrScenarios {
         }
     }
 
-    // RP-17 (e), R=3, minIsr=2: the leader is cut from its followers, but not from coordination.
+    // RP-17 (e): the leader still reaches the coordination service.
     void shouldRejectRatherThanLoseWhenTheLeaderIsCutFromItsFollowers() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -82,12 +82,12 @@ final class IsrScenarios {
             Sent late = scenario.send(1)[0];
             scenario.await("an outcome", () -> late.outcome != Outcome.PENDING);
             assertTrue(early.outcome != Outcome.OK && late.outcome != Outcome.OK, () -> early + " " + late);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.end();
         }
     }
 
-    // RP-22, R=3: the disk of a follower is replaced by an empty one, and nothing is written.
+    // RP-22: a follower's disk is replaced while the topic is idle.
     void shouldFillAnEmptyDiskWithoutNewRecords() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker follower = scenario.replica(0, scenario.leader());
@@ -100,7 +100,7 @@ final class IsrScenarios {
         }
     }
 
-    // RP-23, R=3: the leader and one follower do not see each other, the third broker sees both.
+    // RP-23: the leader and one follower are partitioned; the third broker reaches both.
     void shouldChangeTheIsrOnceWhenOnePathIsCut() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -113,29 +113,28 @@ final class IsrScenarios {
             scenario.commit(3);
             assertEquals(writes + 1, scenario.cluster.oracle().recordWrites());
             assertEquals(a, scenario.leader());
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.awaitInSync(b, true);
             scenario.end();
         }
     }
 
-    // L-04, R=3, minIsr=2: nobody sends anything. A holds B for dead, since something refuses connections in B's name,
-    // while B fetches from A over a new connection.
-    void shouldTakeAnIdleFollowerBackThatWasHeldForDead() {
+    // L-04: A considers B dead because connections to it are refused, while B fetches over a new connection.
+    void shouldReadmitAnIdleFollowerThatWasConsideredDead() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
             scenario.commit(3);
-            scenario.life(a).stallConductor(SECOND_NS);
+            scenario.process(a).stallConductor(SECOND_NS);
             scenario.refuse(a, b);
             scenario.awaitInSync(b, false);
-            scenario.acceptByAll(b);
+            scenario.acceptFromAll(b);
             scenario.awaitInSync(b, true);
             scenario.end();
         }
     }
 
-    // I-08, R=3, minIsr=1: the join of B is stored and its leader does not know yet; what B lacks is not committed.
+    // I-08: B's join is stored, but the leader has no reply yet. Records that B lacks must not commit.
     void shouldCountAReplicaFromTheMomentItsJoinIsProposed() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -144,10 +143,10 @@ final class IsrScenarios {
             scenario.isolate(b);
             scenario.commit(3);
             scenario.awaitInSync(b, false);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdReplies();
             scenario.holdWatches(a);
-            scenario.mend(b);
+            scenario.heal(b);
             scenario.awaitInSync(b, true);
             scenario.cut(a, b);
             Sent sent = scenario.send(1)[0];
@@ -156,14 +155,14 @@ final class IsrScenarios {
             assertEquals(Outcome.PENDING, sent.outcome);
             way.releaseReplies(true);
             scenario.releaseWatches(a);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.await("an outcome", () -> sent.outcome != Outcome.PENDING);
             assertEquals(Outcome.OK, sent.outcome);
             scenario.end();
         }
     }
 
-    // KIP-497, R=3, minIsr=1: the join of B is stored, the answer is lost, and B dies: the leader must find out first.
+    // KIP-497: B's join is stored, the reply is lost, and B dies. The leader must resolve the outcome first.
     void shouldNotTakeAJoinOfUnknownOutcomeForRejected() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -172,10 +171,10 @@ final class IsrScenarios {
             scenario.isolate(b);
             scenario.commit(3);
             scenario.awaitInSync(b, false);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdReplies();
             scenario.holdWatches(a);
-            scenario.mend(b);
+            scenario.heal(b);
             scenario.awaitInSync(b, true);
             scenario.kill(b);
             Sent sent = scenario.send(1)[0];
@@ -192,7 +191,7 @@ final class IsrScenarios {
         }
     }
 
-    // K-04, R=3, minIsr=1: A's write of B's join is on its way for long. That the record has not moved says nothing.
+    // K-04: the write is delayed, so an unchanged partition state does not prove that it failed.
     void shouldNotSettleAJoinByReadingARecordThatHasNotMoved() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
@@ -200,25 +199,25 @@ final class IsrScenarios {
             scenario.isolate(b);
             scenario.commit(3);
             scenario.awaitInSync(b, false);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdCommits();
-            scenario.mend(b);
-            scenario.await("the join is under way", () -> way.heldCommits() > 0);
+            scenario.heal(b);
+            scenario.await("the join is in flight", () -> way.heldCommits() > 0);
             scenario.isolate(b);
             scenario.send(3);
             scenario.runFor(SECOND_NS / 2);
-            way.giveHeldCommitsUp();
+            way.timeOutHeldCommits();
             scenario.runFor(SECOND_NS);
             way.releaseCommits();
             scenario.runFor(SECOND_NS);
-            scenario.mend(b);
+            scenario.heal(b);
             scenario.commit(1);
             scenario.end();
         }
     }
 
-    // KIP-966, R=3, minIsr=2: B leads, and does not know how much A had committed. C has what B knows of, and no more.
-    void shouldLetNobodyJoinWhoLacksWhatTheEpochBeganWith() {
+    // KIP-966: the new leader B does not know A's high watermark. C has records only up to B's.
+    void shouldRejectAJoinBelowTheEpochStartOffset() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
@@ -237,27 +236,27 @@ final class IsrScenarios {
             scenario.kill(a);
             scenario.awaitLeader(b);
             scenario.cluster.network().slowDown(b.machine.host, c.machine.host, 500_000);
-            scenario.mend(c);
+            scenario.heal(c);
             scenario.awaitInSync(c, true);
             assertEquals(4, scenario.log(c).end());
             scenario.end();
         }
     }
 
-    // I-14, R=3, minIsr=1: A asks for a smaller ISR; the others find it dead, and the write arrives after the election.
+    // I-14: A's ISR shrink arrives after another leader was elected.
     void shouldNotWriteAnIsrOverARecordThatHasMovedOn() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
             SimBroker c = scenario.replica(0, a, b);
             scenario.commit(3);
-            SimCoordination way = scenario.life(a).coordination;
+            SimCoordination way = scenario.process(a).coordination;
             way.holdCommits();
             scenario.cut(a, b);
             scenario.send(1);
-            scenario.await("the write is under way", () -> way.heldCommits() > 0);
+            scenario.await("the write is in flight", () -> way.heldCommits() > 0);
             scenario.holdWatches(a);
-            scenario.mend(a, b);
+            scenario.heal(a, b);
             scenario.refuse(b, a);
             scenario.refuse(c, a);
             scenario.awaitOtherLeader(a);
@@ -269,24 +268,23 @@ final class IsrScenarios {
         }
     }
 
-    // R-02, R=3, minIsr=2: the leader's lane waits for its disk for a minute, while its session is renewed as ever.
-    void shouldHandOverWhatALaneLeadsThatStandsStill() {
+    // the leader's lane blocks on its disk for a minute while its session stays alive.
+    void shouldResignWhenALaneStalls() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(3);
-            scenario.life(a).stallLanes(60 * SECOND_NS);
+            scenario.process(a).stallLanes(60 * SECOND_NS);
             scenario.awaitOtherLeader(a);
             scenario.commit(5);
-            assertEquals(1, scenario.life(a).broker.counters().get("lane.stalls"));
+            assertEquals(1, scenario.process(a).broker.counters().get("lane.stalls"));
             scenario.awaitInSync(a, true);
             assertEquals(8, scenario.log(a).end());
             scenario.end();
         }
     }
 
-    // I-16, R=3, minIsr=2: a fetch is on its way while its follower loses its session and is registered anew. It comes
-    // when the leader knows that, and changes nothing.
-    void shouldNotHearAFetchOfAnEarlierRegistration() {
+    // I-16: a delayed fetch arrives after the leader has seen the follower's new registration.
+    void shouldIgnoreAFetchOfAnEarlierRegistration() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker leader = scenario.leader();
             SimBroker follower = scenario.replica(0, leader);
@@ -298,7 +296,7 @@ final class IsrScenarios {
             scenario.await(
                     "the end of its registration",
                     () -> !scenario.cluster.oracle().registered().containsKey(follower.id));
-            scenario.mendCoordination(follower);
+            scenario.healCoordination(follower);
             scenario.await(
                     "a new registration",
                     () -> scenario.cluster.oracle().registered().containsKey(follower.id));

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Reads the few kinds of JSON that the coordination service holds, by the oracle's own hand. */
+/** A minimal JSON parser, which keeps the oracle independent of the production codec. */
 final class Json {
     private final String text;
     private int at;
@@ -14,7 +14,7 @@ final class Json {
         this.text = text;
     }
 
-    /** An object: its values are Strings, Longs, Lists and Maps. */
+    /** Parses an object whose values are strings, longs, lists and maps. */
     static Map<String, Object> object(String text) {
         return new Json(text).objectHere();
     }

@@ -4,39 +4,39 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * What a seed draws before its run: how large, how fast and how odd the cluster is.
+ * The cluster and workload parameters that a seed generates.
  *
- * @param brokers number of brokers
- * @param partitions number of partitions of the topic
- * @param replicationFactor replicas of each
- * @param minIsr fewest in-sync replicas of a commit
- * @param clients number of client processes, each with producers and a consumer
- * @param sessionTtlMs time to live of a broker's session
- * @param replicaLagMs how long a follower may lag
- * @param segmentBytes size of a log segment
- * @param batchBytes size of a producer's batch
- * @param valueBytesMax largest value
- * @param lingerMs of the producers
- * @param stepMaxNs how long an agent waits for its step at most
- * @param latencyMinNs fastest path between two machines
- * @param latencyJitterNs what is added at most, usually
- * @param latencyTailPermille how many of a thousand pieces take much longer
- * @param latencyTailNs how much longer
- * @param pieceMaxBytes where a stream may be cut; 0 for nowhere
- * @param coordinationNs usual time of a message to or from the coordination service
- * @param sendPauseNs usual time between two sends of a client
- * @param deliveryMs how long a producer tries
- * @param driftPermille how much the clocks of brokers go fast or slow at most (F36)
- * @param fsynced whether a copy counts only when it was forced to the disk
- * @param rebalanceMs time between two looks of the controller at who should lead
- * @param continues whether brokers go on with acks ALL when they lose the coordination service
- * @param lanes of a broker at most; each has another number, and another one in its next life
- * @param lagRecords how many records a follower may lag; 0 for any
- * @param upgraded whether some processes are of a later version, others in their next lives (F10)
- * @param inParts whether the systems read and write less at a time than they are asked to (F17)
- * @param ignoresCase whether the disks take names for the same that differ only in the case of letters (F23)
- * @param lossy whether records may be lost: power may fail anywhere, and half of such topics take any leader
- * @param sizes of what a broker takes at once
+ * @param brokers the number of brokers
+ * @param partitions the number of partitions of the topic under load
+ * @param replicationFactor its replication factor
+ * @param minIsr its min ISR
+ * @param clients the number of client processes, each with producers and a consumer
+ * @param sessionTtlMs the session timeout
+ * @param replicaLagMs the maximum follower lag
+ * @param segmentBytes the segment size
+ * @param batchBytes the producer batch size
+ * @param valueBytesMax the maximum value size
+ * @param lingerMs the producer linger time
+ * @param stepMaxNs the maximum scheduling delay of an agent
+ * @param latencyMinNs the minimum network latency
+ * @param latencyJitterNs the maximum ordinary jitter
+ * @param latencyTailPermille the share of packets with tail latency
+ * @param latencyTailNs the tail latency
+ * @param pieceMaxBytes the maximum packet size; 0 for no splitting
+ * @param coordinationNs the typical one-way latency to the coordination service
+ * @param sendPauseNs the typical interval between a client's sends
+ * @param deliveryMs the delivery timeout
+ * @param driftPermille the maximum clock drift (F36)
+ * @param fsynced whether the topic's durability is FSYNCED
+ * @param rebalanceMs the interval of the leader rebalance
+ * @param continues whether brokers continue with acks ALL without the coordination service
+ * @param lanes the maximum number of lanes; the actual number varies by broker and restart
+ * @param lagRecords the maximum follower lag in records; 0 for no limit
+ * @param upgraded whether some processes run a later version (F10)
+ * @param inParts whether reads and writes may be short (F17)
+ * @param ignoresCase whether the disks are case-insensitive (F23)
+ * @param lossy whether power may fail on any machine; half of these runs also allow unclean elections
+ * @param sizes the broker's buffer sizes
  */
 record Knobs(
         int brokers,
@@ -72,14 +72,13 @@ record Knobs(
         Sizes sizes) {
     private static final int PIECE_BYTES = 64 * 1024;
 
-    /** Draws a run's knobs. */
     static Knobs of(long seed) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed0003L);
         int brokers = pick(random, 3, 3, 3, 4, 5);
         int replicationFactor = Math.min(brokers, pick(random, 3, 3, 3, 3, 2));
         long sessionTtlMs = pick(random, 1000, 2000, 3000, 6000);
         int segmentBytes = pick(random, 4, 8, 16, 64, 256) * 1024;
-        // Drawn beside all others, so that seeds without them mean what they meant before they were there.
+        // A separate random stream leaves the other parameters of a seed unchanged.
         boolean hasLargeValues = segmentBytes >= 16 * 1024 && new SplittableRandom(seed ^ 0x5eed000dL).nextInt(3) == 0;
         return new Knobs(
                 brokers,
@@ -115,12 +114,11 @@ record Knobs(
                 Sizes.of(seed));
     }
 
-    /** Knobs of a cluster at which nothing is odd. */
+    /** Returns ordinary, fixed parameters. */
     static Knobs plain() {
         return plain(3, 2, 3, 2);
     }
 
-    /** The same, of a size. */
     static Knobs plain(int brokers, int partitions, int replicationFactor, int minIsr) {
         return new Knobs(
                 brokers,
@@ -156,17 +154,14 @@ record Knobs(
                 Sizes.USUAL);
     }
 
-    /** The same, where a copy counts only when it was forced to the disk. */
-    Knobs whereCopiesAreForced() {
+    Knobs withFsync() {
         return with(true, continues, lanes);
     }
 
-    /** The same, where brokers go on without the coordination service. */
     Knobs whereBrokersContinue() {
         return with(fsynced, true, lanes);
     }
 
-    /** The same, with brokers of several lanes. */
     Knobs withLanes(int count) {
         return with(fsynced, continues, count);
     }
@@ -218,12 +213,10 @@ record Knobs(
         return Duration.ofMillis(rebalanceMs);
     }
 
-    /** How fast the clock of a broker goes; some are fast, some slow, one is right. */
     double clockRate(int broker) {
         return 1 + (broker % 3 - 1) * driftPermille / 1000.0;
     }
 
-    /** How many bytes of a stream stay together. */
     int pieceBytes(SplittableRandom random) {
         return pieceMaxBytes == 0 ? PIECE_BYTES : 1 + random.nextInt(pieceMaxBytes);
     }

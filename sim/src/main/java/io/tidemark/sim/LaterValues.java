@@ -4,7 +4,7 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
 import java.nio.charset.StandardCharsets;
 
-/** What a process of a later version stores: its objects have a field that nobody knows yet. */
+/** Adds an unknown field to stored JSON values, as a later version would. */
 final class LaterValues {
     private static final String OURS = "/brokers/";
 

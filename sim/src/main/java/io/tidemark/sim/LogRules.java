@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a log may take, keep and lose, against what it had before (D-01, D-07, D-10, D-11, I-09, K-01). */
+/** Checks each change to a log against its previous contents (D-01, D-07, D-10, D-11, I-09, K-01). */
 final class LogRules {
     private final SimCluster cluster;
     private final Oracle oracle;
@@ -17,44 +17,45 @@ final class LogRules {
         this.oracle = oracle;
     }
 
-    /** The service ends sessions whose time is not over. */
+    /** Called when sessions may expire earlier than their brokers expect. */
     void onSessionsEnded() {
         sessionsEndedEarly = true;
     }
 
-    /** No log is said to be durable beyond what was forced (D-07): recovery looks at nothing below. */
+    /** Checks that no recovery point exceeds the flushed offset (D-07), because recovery trusts everything below it. */
     void checkRecoveryPoints(SimBroker broker) {
         Map<String, Long> points = broker.recoveryPoints();
         for (Mirror mirror : oracle.mirrors(broker.id)) {
             long point = points.getOrDefault(SimClient.TOPIC + "-" + mirror.partition, 0L);
             long flushed = mirror.log == null ? point : Math.max(mirror.flushed, mirror.log.flushedOffset());
-            // A recovery forces what it finds, also if the log cannot be opened after it: then the disk must have it.
-            SeenBatch missing = mirror.damaged || mirror.released || point <= flushed ? null : missing(mirror, point);
+            // Recovery flushes the log even if opening then fails, so check the disk itself.
+            SeenBatch missing =
+                    mirror.mayLackUnflushed || mirror.released || point <= flushed ? null : missing(mirror, point);
             if (missing != null) {
                 throw new SimViolation(
                         "D-07",
-                        "a recovery point is above what was forced: broker=" + broker.id + ", partition="
+                        "a recovery point is above the flushed offset: broker=" + broker.id + ", partition="
                                 + mirror.partition + ", recoveryPoint=" + point + ", flushed=" + flushed + ", missing="
                                 + missing);
             }
         }
     }
 
-    /** A power failure now would leave everything that the log says was forced (D-01). */
-    void checkForced(Mirror mirror) {
-        if (mirror.log == null || mirror.lost || mirror.damaged || mirror.released || mirror.rotten != null) {
+    /** Checks that everything reported as flushed would survive a power failure (D-01). */
+    void checkFlushed(Mirror mirror) {
+        if (mirror.log == null || mirror.lost || mirror.mayLackUnflushed || mirror.released || mirror.rotten != null) {
             return;
         }
         SeenBatch missing = missing(mirror, mirror.flushed);
         if (missing != null) {
             throw new SimViolation(
                     "D-01",
-                    "the disk lacks what is said to be forced: broker=" + mirror.broker + ", partition="
+                    "the disk lacks what is reported as flushed: broker=" + mirror.broker + ", partition="
                             + mirror.partition + ", flushed=" + mirror.flushed + ", missing=" + missing);
         }
     }
 
-    /** The first batch below an offset that a power failure now might take; null if there is none. */
+    /** Returns the first batch below the offset that a power failure could lose, or null. */
     private @Nullable SeenBatch missing(Mirror mirror, long toOffset) {
         List<SeenBatch> durable = cluster.broker(mirror.broker).durable(mirror.partition, mirror.start, toOffset);
         for (int i = 0; i < mirror.batches.size(); i++) {
@@ -85,13 +86,13 @@ final class LogRules {
         append(model, mirror, view);
     }
 
-    /** The beginning of a log may go when it is committed, and not before (D-10). */
+    /** Retention may delete only committed records (D-10). */
     private void retain(PartitionModel model, Mirror mirror, ReplicaView view) {
         if (view.logStartOffset() > mirror.start) {
             if (view.logStartOffset() > model.committedEnd()) {
                 throw new SimViolation(
                         "D-10",
-                        "deleted what is not committed: committedEnd=" + model.committedEnd() + ", "
+                        "uncommitted records were deleted: committedEnd=" + model.committedEnd() + ", "
                                 + mirror.text(view));
             }
             mirror.deleteBelow(view.logStartOffset());
@@ -99,9 +100,11 @@ final class LogRules {
         }
     }
 
-    /** A follower may have told its leader of batches that it appended in the step in which its log failed. */
+    /** A follower may have acknowledged batches that it appended in the step in which its log failed. */
     void appendBeforeFailure(PartitionModel model, Mirror mirror, ReplicaView view) {
-        if (mirror.log == view.log() && LogProbe.truncations(view.log()) == mirror.truncations && !mirror.damaged) {
+        if (mirror.log == view.log()
+                && LogProbe.truncations(view.log()) == mirror.truncations
+                && !mirror.mayLackUnflushed) {
             append(model, mirror, view);
         }
     }
@@ -120,70 +123,70 @@ final class LogRules {
     }
 
     /**
-     * A leader whose session is over takes nothing once another one may lead (K-01). Not where the service ended
-     * sessions before their time: nobody can know that.
+     * Checks that a leader without a session appends nothing after its successor is elected (K-01). Skipped if sessions
+     * expired early, which a broker cannot detect.
      */
     private void checkLease(PartitionModel model, Mirror mirror, ReplicaView view, SeenBatch batch) {
         SeenRecord record = model.record;
         boolean isDeposed = record != null && record.leaderEpoch() > view.leaderEpoch();
-        // Who goes on without a session may take what no acknowledgement will follow; the history tells if one did.
+        // With CONTINUE_ACKS_ALL it may append, but not acknowledge. The history checks that.
         if (isDeposed
                 && !cluster.world().knobs().continues()
                 && !sessionsEndedEarly
                 && !isRegistered(mirror.broker, view.incarnation())) {
             throw new SimViolation(
                     "K-01",
-                    "a leader without a session took a record after the next was elected: partition="
+                    "a leader without a session appended a record after the next was elected: partition="
                             + model.partition + ", leaderEpoch=" + view.leaderEpoch() + ", incarnation="
                             + view.incarnation() + ", batch=" + batch + ", record=" + record);
         }
     }
 
     private boolean isRegistered(int broker, long incarnation) {
-        SeenBroker life = oracle.registered().get(broker);
-        return life != null && life.incarnation() == incarnation;
+        SeenBroker process = oracle.registered().get(broker);
+        return process != null && process.incarnation() == incarnation;
     }
 
-    /** A process opened its log: what was there when the last one ended must be there, unless it may be lost. */
+    /** Checks that a reopened log has what the previous process left, except for permitted losses. */
     private void reopen(PartitionModel model, Mirror mirror, ReplicaView view) {
         retain(model, mirror, view);
         boolean isRotten = mirror.rotten != null;
         List<SeenBatch> found = mirror.withoutRot(mirror.stored.read(view.logStartOffset(), view.logEndOffset()));
         List<SeenBatch> before = new ArrayList<>(mirror.batches);
-        boolean mayLose = mirror.lost || mirror.damaged || mirror.released || isRotten;
+        boolean mayLose = mirror.lost || mirror.mayLackUnflushed || mirror.released || isRotten;
         if (!mayLose && mirror.log != null) {
             for (int i = 0; i < before.size(); i++) {
                 if (i >= found.size() || !found.get(i).isSameAs(before.get(i))) {
                     throw new SimViolation(
                             "D-01",
-                            "broker " + mirror.broker + " lost a batch by the end of its process:"
+                            "broker " + mirror.broker + " lost a batch across a restart:"
                                     + " partition=" + model.partition + ", lost=" + before.get(i) + ", logEnd="
                                     + view.logEndOffset());
                 }
             }
         }
-        boolean isKnown = mirror.log != null && !mirror.damaged && !mirror.released;
+        boolean isKnown = mirror.log != null && !mirror.mayLackUnflushed && !mirror.released;
         for (int i = 0; isKnown && i < found.size(); i++) {
             SeenBatch batch = found.get(i);
             boolean isNew = view.role().equals("LEADER") && batch.epoch() == view.leaderEpoch();
             if (!isNew && (i >= before.size() || !batch.isSameAs(before.get(i)))) {
                 throw new SimViolation(
                         "D-11",
-                        "something came back that was not there when the process ended: broker=" + mirror.broker
+                        "removed records reappeared after a restart: broker=" + mirror.broker
                                 + ", partition=" + model.partition + ", found=" + batch + ", before="
                                 + (i < before.size() ? before.get(i) : "none"));
             }
         }
-        boolean mayLack = (mirror.lost || mirror.damaged) && !isRotten;
+        boolean mayLack = (mirror.lost || mirror.mayLackUnflushed) && !isRotten;
         for (int i = 0; mayLack && !mirror.released && i < before.size(); i++) {
-            SeenBatch forced = before.get(i);
-            if (forced.next() <= mirror.flushed
-                    && (i >= found.size() || !found.get(i).isSameAs(forced))) {
+            SeenBatch fsynced = before.get(i);
+            if (fsynced.next() <= mirror.flushed
+                    && (i >= found.size() || !found.get(i).isSameAs(fsynced))) {
                 throw new SimViolation(
                         "D-01",
-                        "a failure of the power, the disk or the process took what was forced: broker=" + mirror.broker
+                        "flushed records were lost: broker=" + mirror.broker
                                 + ", partition="
-                                + model.partition + ", lost=" + forced + ", flushed=" + mirror.flushed + ", found="
+                                + model.partition + ", lost=" + fsynced + ", flushed=" + mirror.flushed + ", found="
                                 + (i < found.size() ? found.get(i) : "none") + ", logStart="
                                 + view.logStartOffset() + ", logEnd=" + view.logEndOffset() + ", start="
                                 + mirror.start + ", end=" + mirror.end());
@@ -197,9 +200,9 @@ final class LogRules {
         mirror.start = view.logStartOffset();
         mirror.log = view.log();
         mirror.lost = false;
-        mirror.damaged = false;
+        mirror.mayLackUnflushed = false;
         mirror.threatened = false;
-        // A log that is opened late, when a move was cancelled already, may be deleted at any time from now on.
+        // A log opened after its reassignment was cancelled may be deleted at any time.
         mirror.released = model.record != null && !model.record.isHolder(mirror.broker);
         mirror.role = "NONE";
         mirror.epoch = -1;

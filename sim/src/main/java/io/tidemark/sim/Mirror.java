@@ -6,44 +6,39 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the oracle knows of one replica's log: all its batches, read after each step of its lane, and kept while the
- * process is dead.
- */
+/** The oracle's copy of one replica's log. It is updated after each lane step and kept while the process is dead. */
 final class Mirror {
     final int broker;
     final int partition;
-    /** Where its batches are read from. */
     final StoredLog stored;
 
     final List<SeenBatch> batches = new ArrayList<>();
     long start;
-    /** Everything below was compared with what is committed. */
+    /** Everything below this offset has been compared with the committed log. */
     long verifiedEnd;
-    /** Whether the machine lost power since, so that nobody knows what is left. */
+    /** Whether the contents are unknown because of a power failure. */
     boolean lost;
-    /** Whether its log failed, or was used when its process died, so that what was not forced may be missing. */
-    boolean damaged;
+    /** Whether unflushed data may be missing, because the log failed or its process crashed. */
+    boolean mayLackUnflushed;
 
-    /** Whether a fault of its disk may come, or came, so that no other copy is put at risk. */
+    /** Whether a disk fault is pending or has occurred. No other copy is put at risk meanwhile. */
     boolean threatened;
 
-    /** What a disk has changed, as it was before; null if it has not, or the replica was given good bytes since. */
+    /** The original of a batch with bit rot; null if there is none or the replica has been repaired. */
     @Nullable
     SeenBatch rotten;
 
-    /** Whether a disk has ever changed bytes of it. */
     boolean hasRotted;
 
-    /** Whether a move took the replica away, so that its log may be deleted. */
+    /** Whether the replica was reassigned, so that its log may be deleted. */
     boolean released;
 
-    /** Whether records were given up that it may still hold, so that its high watermark says nothing yet. */
+    /** Whether it may still hold records lost in an unclean election, which invalidates its high watermark. */
     boolean outdated;
 
-    /** Exclusive end of what was forced: no failure of power takes it away. */
+    /** The exclusive end of the flushed records. */
     long flushed;
-    /** How often its log had been truncated when it was looked at last. */
+    /** The log's truncation count at the last check. */
     long truncations;
 
     @Nullable
@@ -51,7 +46,6 @@ final class Mirror {
 
     String role = "NONE";
     int epoch = -1;
-    /** Number of the record by which it went. */
     int partitionEpoch = -1;
 
     long incarnation = -1;
@@ -63,9 +57,9 @@ final class Mirror {
         this.stored = new StoredLog(broker, partition, null);
     }
 
-    /** Its log failed; gives up what a truncation had begun to take. */
-    void corruption(Log failed) {
-        damaged = true;
+    /** Marks the log as failed, and drops the batches that a truncation had started to remove. */
+    void corrupt(Log failed) {
+        mayLackUnflushed = true;
         flushed = Math.min(flushed, failed.flushedOffset());
     }
 
@@ -77,14 +71,14 @@ final class Mirror {
         return batches.isEmpty() ? -1 : batches.get(batches.size() - 1).epoch();
     }
 
-    /** A stored batch changes by itself: all of the log may be fetched again. */
+    /** Records bit rot, after which the whole log may be fetched again. */
     void rot(long offset) {
         rotten = at(offset);
         hasRotted = true;
         threatened = true;
     }
 
-    /** What was found in a log that is opened, with a batch that is known to have changed as it was before. */
+    /** Substitutes the original for the batch with bit rot. */
     List<SeenBatch> withoutRot(List<SeenBatch> found) {
         SeenBatch good = rotten;
         boolean isThere = false;
@@ -99,14 +93,13 @@ final class Mirror {
         return all;
     }
 
-    /** The batch that holds an offset, null if none does. */
     @Nullable
     SeenBatch at(long offset) {
         int place = placeOf(offset);
         return place < batches.size() && batches.get(place).base() <= offset ? batches.get(place) : null;
     }
 
-    /** Place of the first batch that ends above an offset. */
+    /** Returns the index of the first batch that ends above the offset. */
     int placeOf(long offset) {
         int low = 0;
         int high = batches.size();
@@ -121,7 +114,6 @@ final class Mirror {
         return low;
     }
 
-    /** Takes away the last batch. */
     SeenBatch removeLast() {
         SeenBatch last = batches.remove(batches.size() - 1);
         rotten = last.equals(rotten) ? null : rotten;
@@ -129,14 +121,13 @@ final class Mirror {
         return last;
     }
 
-    /** Retention took the beginning away. */
     void deleteBelow(long offset) {
         batches.subList(0, placeOf(offset)).clear();
         rotten = rotten != null && rotten.next() <= offset ? null : rotten;
         start = offset;
     }
 
-    /** Whether the last batch known is still what the log holds there. */
+    /** Returns whether the log still holds the last known batch. */
     boolean isTailOf(ReplicaView view) {
         if (batches.isEmpty()) {
             return view.logStartOffset() == start;
@@ -149,12 +140,10 @@ final class Mirror {
         return there.size() == 1 && there.get(0).isSameAs(last);
     }
 
-    /** Which process shows a replica. */
     String process(ReplicaView view) {
         return broker + "@" + view.incarnation();
     }
 
-    /** A replica as people want to read it. */
     String text(ReplicaView view) {
         return "broker=" + broker + ", partition=" + view.partition() + ", role=" + view.role() + ", epoch="
                 + view.leaderEpoch() + ", logStart=" + view.logStartOffset() + ", logEnd=" + view.logEndOffset()

@@ -9,47 +9,45 @@ import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What clients and brokers are told while replicas move. */
+/** The metadata that brokers report during a reassignment. */
 final class MoveScenarios {
     private static final int CONTROLLERS_KILLED = 4;
 
-    /** Judges the record that each broker would tell now. */
-    private static void judge(Scenario scenario) {
+    private static void check(Scenario scenario) {
         for (SimBroker broker : scenario.cluster.brokers()) {
             for (ReplicaView replica : broker.replicas()) {
                 PartitionId id = new PartitionId(replica.topicId(), replica.partition());
-                scenario.life(broker)
+                scenario.process(broker)
                         .broker
                         .conductor()
                         .image()
                         .partition(id)
-                        .ifPresent(told -> assertFits(told.state(), replica, broker));
+                        .ifPresent(reported -> assertFits(reported.state(), replica, broker));
             }
         }
     }
 
-    private static void assertFits(PartitionState told, ReplicaView replica, SimBroker by) {
+    private static void assertFits(PartitionState reported, ReplicaView replica, SimBroker by) {
         assertTrue(
-                told.isr().stream()
-                        .allMatch(member -> told.assignment().contains(member.broker())
-                                || told.adding().contains(member.broker())),
-                () -> "the ISR holds who is no replica: broker=" + by.id + ", record=" + told);
+                reported.isr().stream()
+                        .allMatch(member -> reported.assignment().contains(member.broker())
+                                || reported.adding().contains(member.broker())),
+                () -> "the ISR contains a broker that is not a replica: broker=" + by.id + ", record=" + reported);
         assertTrue(
-                !replica.role().equals("LEADER") || told.leaderEpoch() >= replica.leaderEpoch(),
-                () -> "a leader tells an older epoch than its own: broker=" + by.id + ", leaderEpoch="
-                        + replica.leaderEpoch() + ", record=" + told);
+                !replica.role().equals("LEADER") || reported.leaderEpoch() >= replica.leaderEpoch(),
+                () -> "a leader reports an older epoch than its own: broker=" + by.id + ", leaderEpoch="
+                        + replica.leaderEpoch() + ", record=" + reported);
     }
 
-    // RP-27, KAFKA-9672, KAFKA-9212, R=3, minIsr=2: all three replicas move to other brokers, and the controller dies
-    // after each of the first writes. After every step each broker tells an ISR of replicas only, no leader an epoch
-    // below its own; records are committed and read all the way.
-    void shouldTellOnlyWhatFitsWhileReplicasMove() {
+    // RP-27, KAFKA-9672, KAFKA-9212: all three replicas move, and the controller dies after each of the first writes.
+    // Every reported ISR contains only replicas, no leader reports a stale epoch, and commits continue.
+    void shouldReportConsistentMetadataDuringAReassignment() {
         try (Scenario scenario = new Scenario(6, 3, 2)) {
             scenario.commit(5);
             List<Integer> target = new ArrayList<>(List.of(1, 2, 3, 4, 5, 6));
             target.removeAll(scenario.record().assignment());
             int version = scenario.record().partitionEpoch();
-            scenario.cluster.checkEachStepBy(() -> judge(scenario));
+            scenario.cluster.checkEachStepBy(() -> check(scenario));
             var unused = scenario.client.client().reassign(SimClient.TOPIC, 0, target);
             for (int killed = 0;
                     killed < CONTROLLERS_KILLED

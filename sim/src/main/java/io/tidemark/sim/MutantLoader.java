@@ -22,12 +22,12 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the project's classes once more, with the changed class of a mutant among them, so that the mutant's run sees
- * no other and no other run sees the mutant. Sources are found beside the classes, below {@code mutant-sources}.
+ * Loads a private copy of the project's classes with one mutant applied, which isolates it from other runs. The sources
+ * are class path resources under {@code mutant-sources}.
  */
 final class MutantLoader extends ClassLoader {
     private static final String OURS = "io.tidemark.";
-    /** Packages of which each knows none but those before it. */
+    /** Packages in dependency order: each uses only earlier ones. */
     private static final List<String> LOWER = List.of(
             "shaded.", "coordination.", "log.", "wire.", "transport.", "partition.", "controller.", "metadata.");
 
@@ -35,7 +35,7 @@ final class MutantLoader extends ClassLoader {
     private static @Nullable StandardJavaFileManager files;
 
     private final Map<String, byte[]> changed;
-    /** What stands below the mutant's class is not loaded again: it is warm, and runs are short. */
+    /** The packages below the mutated class. They come from the parent loader, which keeps their JIT-compiled code. */
     private final List<String> shared;
 
     private MutantLoader(Map<String, byte[]> changed, List<String> shared) {
@@ -52,7 +52,7 @@ final class MutantLoader extends ClassLoader {
     static synchronized MutantLoader of(Mutant mutant) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
-            throw new IllegalStateException("mutants are compiled: run this with a JDK, not with a JRE");
+            throw new IllegalStateException("mutants need the Java compiler; run with a JDK");
         }
         String source = mutant.applyTo(sourceOf(mutant.path()));
         StringWriter problems = new StringWriter();
@@ -95,7 +95,7 @@ final class MutantLoader extends ClassLoader {
         String name = "mutant-sources/" + path;
         try (InputStream in = MutantLoader.class.getClassLoader().getResourceAsStream(name)) {
             if (in == null) {
-                throw new IllegalStateException("no source to change: resource=" + name);
+                throw new IllegalStateException("the mutant's source file is missing: resource=" + name);
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException failed) {
@@ -142,11 +142,11 @@ final class MutantLoader extends ClassLoader {
                     .getMethod("run", String.class, long.class, String.class)
                     .invoke(null, scenario, seed, plan);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot run the mutant: scenario=" + scenario + ", seed=" + seed, e);
+            throw new IllegalStateException(
+                    "cannot run the mutant: scenario=" + scenario + ", seed=" + seed + ", cause=" + e.getCause(), e);
         }
     }
 
-    /** A source in memory. */
     private static final class Source extends SimpleJavaFileObject {
         private final String text;
 
@@ -161,7 +161,6 @@ final class MutantLoader extends ClassLoader {
         }
     }
 
-    /** Keeps what the compiler writes. */
     private static final class Collector extends ForwardingJavaFileManager<StandardJavaFileManager> {
         private final Map<String, ByteArrayOutputStream> outputs = new TreeMap<>();
 

@@ -9,7 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 
-/** All mutants, with what must find them; they stand in the file {@code mutants.txt}. */
+/** Parses {@code mutants.txt}. */
 final class Mutants {
     private static final String FILE = "mutants.txt";
 
@@ -61,7 +61,7 @@ final class Mutants {
         return new Mutant(name, type, changes, invariants, seed, plan, scenario);
     }
 
-    /** The field if this line has it, then the next line; else nothing. */
+    /** Consumes the current line and returns its value if it has this field; otherwise returns an empty string. */
     private String optional(String field) {
         String value = "";
         if (line.startsWith(field + " ")) {

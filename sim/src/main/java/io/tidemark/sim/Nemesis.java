@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Does the faults of a plan when their time has come, and ends them all. */
+/** Injects the planned faults on schedule, and heals them at the end of the run. */
 final class Nemesis {
     private final SimCluster cluster;
     private final long seed;
@@ -22,7 +22,7 @@ final class Nemesis {
         this.seed = seed;
         this.processes = new ProcessFaults(cluster, this);
         families.put(Fault.Family.PROCESS, processes);
-        families.put(Fault.Family.FOLDER, new DirectoryFaults(cluster, this, processes));
+        families.put(Fault.Family.DIRECTORY, new DirectoryFaults(cluster, this, processes));
         families.put(Fault.Family.NETWORK, new NetworkFaults(cluster, this));
         families.put(Fault.Family.DISK, new DiskFaults(cluster, this));
         families.put(Fault.Family.COORDINATION, new CoordinationFaults(cluster, this));
@@ -35,12 +35,11 @@ final class Nemesis {
         return seed;
     }
 
-    /** Kinds that happened. */
+    /** Returns the kinds of faults that took effect. */
     Set<Fault.Kind> done() {
         return done;
     }
 
-    /** Whether nothing goes wrong any more. */
     boolean isHealed() {
         return healed;
     }
@@ -48,12 +47,11 @@ final class Nemesis {
     void plan(List<Fault> faults) {
         long startNs = cluster.world().scheduler().nowNs();
         for (Fault fault : faults) {
-            cluster.world().scheduler().at(startNs + fault.atNs(), () -> strike(fault));
+            cluster.world().scheduler().at(startNs + fault.atNs(), () -> inject(fault));
         }
     }
 
-    /** Does a fault now, unless all is healed. */
-    void strike(Fault fault) {
+    void inject(Fault fault) {
         if (healed) {
             return;
         }
@@ -62,14 +60,14 @@ final class Nemesis {
         if (family == null) {
             throw new IllegalStateException("no such family of faults: kind=" + fault.kind());
         }
-        boolean happened = family.strike(fault, cluster.broker(fault.broker()));
-        // Administration is no fault: a run does not count for more because of it.
+        boolean happened = family.inject(fault, cluster.broker(fault.broker()));
+        // Admin requests do not count towards a run's fault coverage.
         if (happened && fault.kind().family() != Fault.Family.ADMIN) {
             done.add(fault.kind());
         }
     }
 
-    /** Whether every partition keeps a member of its ISR that has lost nothing, if this broker loses something. */
+    /** Returns whether every partition keeps an intact ISR member if this broker loses data. */
     boolean leavesIntactMember(SimBroker broker) {
         for (PartitionModel model : cluster.oracle().models().values()) {
             SeenRecord record = model.record;
@@ -79,10 +77,10 @@ final class Nemesis {
             boolean kept = false;
             for (SeenRecord.Member member : record.isr()) {
                 Mirror mirror = cluster.oracle().mirror(member.broker(), model.partition);
-                SeenBroker life = cluster.oracle().lastIncarnation(member.broker());
-                boolean electable = life != null && member.incarnation() >= life.keptSince(record);
+                SeenBroker process = cluster.oracle().lastIncarnation(member.broker());
+                boolean electable = process != null && member.incarnation() >= process.keptSince(record);
                 boolean hasAll = !mirror.threatened
-                        && !mirror.damaged
+                        && !mirror.mayLackUnflushed
                         && mirror.rotten == null
                         && (record.fsynced() || !mirror.lost);
                 kept |= member.broker() != broker.id && electable && hasAll;
@@ -94,7 +92,7 @@ final class Nemesis {
         return true;
     }
 
-    /** Undoes something after a while, unless all was healed before. */
+    /** Schedules the end of a fault. Skipped if everything has been healed by then. */
     void later(long delayNs, Runnable undo) {
         cluster.world().scheduler().after(delayNs, () -> {
             if (!healed) {
@@ -103,12 +101,11 @@ final class Nemesis {
         });
     }
 
-    /** Notes a rare state. */
     void reached(String state) {
         cluster.oracle().sometimes().reached(state);
     }
 
-    /** Ends all faults and starts every broker: from now on nothing goes wrong. */
+    /** Ends all faults, starts every broker and disables further faults. */
     void heal() {
         healed = true;
         cluster.world().trace().line("HEAL");
@@ -117,19 +114,19 @@ final class Nemesis {
             broker.machine.slowness = 1;
             broker.machine.rateClock(1, cluster.world().scheduler().nowNs());
             DiskFaults.heal(broker.disk());
-            SimBroker.BrokerProcess life = broker.life();
-            boolean stuck = cluster.oracle().failures().gaveUp().containsKey(broker.id)
-                    || broker.hasGivenUp()
+            SimBroker.BrokerProcess process = broker.process();
+            boolean stuck = cluster.oracle().failures().failedBrokers().containsKey(broker.id)
+                    || broker.hasFailed()
                     || broker.isClosing();
-            if (life != null && (stuck || cluster.oracle().isCorrupt(broker))) {
+            if (process != null && (stuck || cluster.oracle().isCorrupt(broker))) {
                 processes.kill(broker);
-                life = null;
+                process = null;
             }
-            if (life == null) {
+            if (process == null) {
                 processes.startWhenFree(broker);
             } else {
-                life.resume();
-                Coordination client = life.coordination.inner();
+                process.resume();
+                Coordination client = process.coordination.inner();
                 LocalFaults faults = cluster.store().faults();
                 faults.clear(client);
                 faults.heal(client);

@@ -1,6 +1,6 @@
 package io.tidemark.sim;
 
-/** Paths that are cut or slow, and connections that are reset. */
+/** Network faults: partitions, slow paths, resets, corruption and name resolution failures. */
 final class NetworkFaults implements FaultFamily {
     private final SimCluster cluster;
     private final Nemesis nemesis;
@@ -11,21 +11,21 @@ final class NetworkFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         SimNetwork network = cluster.network();
         String a = broker.machine.host;
         String b = cluster.broker(fault.other()).machine.host;
         switch (fault.kind()) {
             case CUT -> {
                 cut(a, b, fault.durationNs(), true);
-                nemesis.reached("network cut both ways");
+                nemesis.reached("network partitioned both ways");
                 if (cluster.brokers().size() > 2) {
-                    nemesis.reached("path cut around a corner");
+                    nemesis.reached("partial network partition");
                 }
             }
             case CUT_ONE_WAY -> {
                 cut(a, b, fault.durationNs(), false);
-                nemesis.reached("network cut one way");
+                nemesis.reached("network partitioned one way");
             }
             case ISOLATE ->
                 cluster.brokers().stream()
@@ -36,7 +36,7 @@ final class NetworkFaults implements FaultFamily {
             case REFUSE, UNRESOLVED, MISDIRECT -> mislead(fault, a, b);
             case FLAP -> {
                 flap(a, b, 20_000_000L + fault.durationNs() / 8, fault.number());
-                nemesis.reached("network cut again and again");
+                nemesis.reached("network flapped");
             }
             case FLAP_ALL -> {
                 cluster.brokers().stream()
@@ -46,12 +46,12 @@ final class NetworkFaults implements FaultFamily {
                                 peer.machine.host,
                                 peer.id * 15_000_000L + fault.durationNs() / 8,
                                 fault.number() + peer.id));
-                nemesis.reached("several paths cut again and again");
+                nemesis.reached("several paths flapped");
             }
-            case DAMAGE -> {
-                network.corruption(a, b, 1 + fault.number() % 5);
-                cluster.clients().forEach(client -> network.corruption(client.machine.host, a, fault.number() % 3));
-                nemesis.reached("batch damaged on its way");
+            case CORRUPT_IN_TRANSIT -> {
+                network.corrupt(a, b, 1 + fault.number() % 5);
+                cluster.clients().forEach(client -> network.corrupt(client.machine.host, a, fault.number() % 3));
+                nemesis.reached("batch corrupted in transit");
             }
             case RESET -> {
                 int count = network.reset(a, b);
@@ -72,19 +72,19 @@ final class NetworkFaults implements FaultFamily {
         return true;
     }
 
-    /** A machine does not find another one where it should be, although it lives. */
+    /** Makes a live machine unreachable at its address. */
     private void mislead(Fault fault, String a, String b) {
         SimNetwork network = cluster.network();
         switch (fault.kind()) {
             case REFUSE -> {
                 network.refuse(a, b);
                 nemesis.later(fault.durationNs(), () -> network.stopRefusing(a, b));
-                nemesis.reached("refused in the name of a live broker");
+                nemesis.reached("connection to a live broker refused");
             }
             case UNRESOLVED -> {
                 network.forgetName(a, b);
                 nemesis.later(fault.durationNs(), () -> network.recallName(a, b));
-                nemesis.reached("name of a machine not resolved");
+                nemesis.reached("host name not resolved");
             }
             default -> {
                 network.misdirect(
@@ -92,7 +92,7 @@ final class NetworkFaults implements FaultFamily {
                         b,
                         cluster.broker(1 + fault.number() % cluster.brokers().size()).machine.host);
                 nemesis.later(fault.durationNs(), () -> network.direct(a, b));
-                nemesis.reached("name of a machine led to another one");
+                nemesis.reached("host name resolved to the wrong machine");
             }
         }
     }

@@ -4,8 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * L-16: when one broker of a whole cluster dies, and nothing else happens, each partition takes records again before
- * its session and the time of an election are over.
+ * Checks L-16: after one crash in a healthy cluster, every partition accepts records again within the session timeout
+ * plus the election time.
  */
 final class OneCrash {
     static final long NOT_MEASURED = -1;
@@ -20,17 +20,17 @@ final class OneCrash {
     }
 
     /**
-     * Kills a broker of a cluster at rest, measures, and starts it again. Does nothing where the loss of one replica
-     * has to stop a partition.
+     * Kills a broker, measures the outage and restarts the broker.
      *
-     * @return how long it took until all partitions had taken records, {@link #NOT_MEASURED} if nothing was done
+     * @return the nanoseconds until all partitions accepted records, or {@link #NOT_MEASURED} if the topic cannot
+     *     tolerate the loss of a replica
      */
-    static long judge(SimCluster cluster) {
-        boolean mayGoOn = cluster.oracle().models().values().stream()
+    static long check(SimCluster cluster) {
+        boolean mayContinue = cluster.oracle().models().values().stream()
                 .map(model -> model.record)
                 .allMatch(record ->
                         record != null && record.minIsr() < record.assignment().size());
-        return mayGoOn ? new OneCrash(cluster).run() : NOT_MEASURED;
+        return mayContinue ? new OneCrash(cluster).run() : NOT_MEASURED;
     }
 
     private long run() {
@@ -45,7 +45,7 @@ final class OneCrash {
         if (!cluster.await(boundNs, this::isAllTaken)) {
             throw new SimViolation(
                     "L-16",
-                    "a partition takes no records after one crash: victim=" + victim.id + ", boundMs="
+                    "a partition accepts no records after one crash: victim=" + victim.id + ", boundMs="
                             + boundNs / 1_000_000 + ", sent=" + sent.values());
         }
         long gapNs = scheduler.nowNs() - killedNs;
@@ -56,7 +56,7 @@ final class OneCrash {
         return gapNs;
     }
 
-    /** Whether each partition has acknowledged a record; what was given up is sent anew, as users do. */
+    /** Returns whether every partition has acknowledged a record. Retries failed sends. */
     private boolean isAllTaken() {
         boolean all = true;
         for (int partition : cluster.oracle().models().keySet()) {

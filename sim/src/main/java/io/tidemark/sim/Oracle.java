@@ -20,16 +20,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges every step: what the store, the logs, the lanes and the clients show, against a truth of its own. It reads
- * batches and records by its own hand and decides by none of the classes that it judges. The numbers of the invariants
- * are those of docs/INVARIANTS.md. Here stands what was seen, and what the store shows is judged; the rest is judged by
- * {@link LogRules}, {@link CommitRules}, {@link FailureRules} and {@link ClientRules}.
+ * Checks the invariants of docs/INVARIANTS.md after every step, against an independent model. It parses batches and
+ * metadata itself and does not rely on the classes under test. This class tracks the observed state and checks the
+ * store; {@link LogRules}, {@link CommitRules}, {@link FailureRules} and {@link ClientRules} check the rest.
  */
 final class Oracle implements SimBroker.Listener {
     private final SimCluster cluster;
     private final Map<Integer, PartitionModel> models = new TreeMap<>();
     private final Map<Integer, Map<Integer, Mirror>> mirrors = new TreeMap<>();
-    /** Last registration of each broker, also when it is gone. */
+    /** The latest registration of each broker, including ended ones. */
     private final Map<Integer, SeenBroker> known = new TreeMap<>();
 
     private final Map<Integer, SeenBroker> registered = new TreeMap<>();
@@ -59,13 +58,13 @@ final class Oracle implements SimBroker.Listener {
                         .nanoClock(cluster.world().scheduler()::nowNs)
                         .build());
         for (String directory : List.of("/brokers", "/controller", "/controller_epoch")) {
-            var unused = eyes.watch(Key.of(directory), new Eyes());
+            var unused = eyes.watch(Key.of(directory), new StoreListener());
         }
     }
 
     private @Nullable SimViolation failure;
 
-    /** Ends the run at its next step. */
+    /** Fails the run after the current step. */
     void failLater(Throwable thrown) {
         if (failure == null) {
             failure = thrown instanceof SimViolation violation
@@ -74,7 +73,7 @@ final class Oracle implements SimBroker.Listener {
         }
     }
 
-    /** What was found in a callback is thrown where the run is stepped. */
+    /** Throws any violation found in a callback. */
     void afterStep() {
         SimViolation found = failure;
         if (found != null) {
@@ -98,7 +97,7 @@ final class Oracle implements SimBroker.Listener {
         return recordWrites;
     }
 
-    /** The broker that was the last to become controller, -1 if none was. */
+    /** Returns the latest controller, or -1. */
     int controller() {
         return controller;
     }
@@ -120,32 +119,26 @@ final class Oracle implements SimBroker.Listener {
                 .computeIfAbsent(partition, key -> new Mirror(cluster.broker(broker), partition));
     }
 
-    /** Whether some replica has bytes that its disk has changed. */
     boolean hasRot() {
         return cluster.brokers().stream().anyMatch(this::hasRot);
     }
 
-    /** Whether a broker has bytes that its disk has changed. */
     boolean hasRot(SimBroker broker) {
         return mirrors(broker.id).stream().anyMatch(mirror -> mirror.rotten != null);
     }
 
-    /** Everything that is known of a broker's logs. */
     Collection<Mirror> mirrors(int broker) {
         return mirrors.getOrDefault(broker, Map.of()).values();
     }
 
-    /** Judges the logs. */
     LogRules logs() {
         return logs;
     }
 
-    /** Judges what fails. */
     FailureRules failures() {
         return failures;
     }
 
-    /** Judges what clients are told. */
     ClientRules clients() {
         return clients;
     }
@@ -154,23 +147,23 @@ final class Oracle implements SimBroker.Listener {
         return registered;
     }
 
-    /** The registered brokers whose copy of a partition has no bytes that their disk has changed. */
+    /** Returns the registered brokers whose copy of the partition has no bit rot. */
     Map<Integer, SeenBroker> intact(int partition) {
         Map<Integer, SeenBroker> intact = new TreeMap<>(registered);
         intact.keySet().removeIf(broker -> mirror(broker, partition).rotten != null);
         return intact;
     }
 
-    /** The last registration of a broker, also if it is gone. */
+    /** Returns the broker's latest registration, even if it has ended. */
     @Nullable
     SeenBroker lastIncarnation(int broker) {
         return known.get(broker);
     }
 
-    /** Whether a fault was given to a broker's disk since it started, or one of its logs takes nothing more. */
+    /** Returns whether the broker has had a disk fault since it started, or has a failed log. */
     boolean isCorrupt(SimBroker broker) {
         return struck.contains(broker.id)
-                || mirrors(broker.id).stream().anyMatch(mirror -> mirror.threatened || mirror.damaged)
+                || mirrors(broker.id).stream().anyMatch(mirror -> mirror.threatened || mirror.mayLackUnflushed)
                 || broker.replicas().stream().anyMatch(view -> view.log().isFailed());
     }
 
@@ -178,10 +171,8 @@ final class Oracle implements SimBroker.Listener {
         cluster.world().trace().line(text);
     }
 
-    // The store.
-
-    /** Sees every change of the store at once. */
-    private final class Eyes implements WatchListener {
+    /** Observes every change to the store without delay. */
+    private final class StoreListener implements WatchListener {
         @Override
         public void onSnapshot(Listing state) {
             state.entries().forEach(Oracle.this::put);
@@ -275,7 +266,7 @@ final class Oracle implements SimBroker.Listener {
                 if (next.controllerEpoch() != controllerEpoch) {
                     throw new SimViolation(
                             "C-01",
-                            "a controller elected in a term that is not the present one: partition=" + model.partition
+                            "a controller elected in a stale controller epoch: partition=" + model.partition
                                     + ", present=" + controllerEpoch + ", before=[" + before + "], next=[" + next
                                     + "]");
                 }
@@ -291,35 +282,35 @@ final class Oracle implements SimBroker.Listener {
         checkCandidates(model);
     }
 
-    /** Whether the preferred leader takes its place and nothing else changes, which happens in a quiet cluster too. */
+    /** Returns whether the change is only a preferred leader election, which an idle cluster may also hold. */
     private boolean isBalance(SeenRecord before, SeenRecord next) {
-        SeenBroker life = registered.get(before.leader().broker());
+        SeenBroker process = registered.get(before.leader().broker());
         return !before.leader().equals(next.leader())
                 && next.leader().broker() == next.assignment().get(0)
-                && life != null
-                && life.incarnation() == before.leader().incarnation()
+                && process != null
+                && process.incarnation() == before.leader().incarnation()
                 && before.isr().containsAll(next.isr())
                 && next.isr().containsAll(before.isr());
     }
 
-    /** A leader that lives and does not leave stays, unless the preferred one takes its place or it is moved away. */
+    /** A running leader may be replaced only by the preferred leader or by a reassignment. */
     private void checkDeposed(PartitionModel model, SeenRecord before, SeenRecord next) {
         SeenRecord.Member leader = before.leader();
-        SeenBroker life = registered.get(leader.broker());
+        SeenBroker process = registered.get(leader.broker());
         Mirror mirror = mirror(leader.broker(), model.partition);
-        boolean lives = life != null
-                && life.running()
-                && life.incarnation() == leader.incarnation()
+        boolean lives = process != null
+                && process.running()
+                && process.incarnation() == leader.incarnation()
                 && mirror.role.equals("LEADER")
                 && mirror.incarnation == leader.incarnation()
-                && !mirror.damaged;
+                && !mirror.mayLackUnflushed;
         boolean isMoved = next.leader().broker() == next.assignment().get(0) || !next.isHolder(leader.broker());
         if (lives && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
             SimViolation violation = new SimViolation(
                     "L-11",
-                    "a leader that lives was replaced: partition=" + model.partition + ", before=[" + before
-                            + "], next=[" + next + "]");
-            // It may have ended its life at this moment, and its lanes not know it yet: then it begins another one.
+                    "a live leader was replaced: partition=" + model.partition + ", before=[" + before + "], next=["
+                            + next + "]");
+            // Its incarnation may just have ended without its lanes knowing. It must then start a new one.
             cluster.world().scheduler().after(2 * cluster.world().knobs().sessionTtlMs() * 1_000_000L, () -> {
                 SeenBroker later = registered.get(leader.broker());
                 if (later != null && later.incarnation() == leader.incarnation()) {
@@ -329,7 +320,7 @@ final class Oracle implements SimBroker.Listener {
         }
     }
 
-    /** Every member that may be elected has everything that is committed (I-02). */
+    /** Checks that every electable replica has all committed records (I-02). */
     void checkCandidates(PartitionModel model) {
         SeenRecord record = model.record;
         if (record == null || model.awaitsLoss()) {
@@ -338,20 +329,18 @@ final class Oracle implements SimBroker.Listener {
         List<SeenRecord.Member> members = new ArrayList<>(record.isr());
         members.addAll(record.elr());
         for (SeenRecord.Member member : members) {
-            SeenBroker life = known.get(member.broker());
-            boolean electable = life == null || member.incarnation() >= life.keptSince(record);
+            SeenBroker process = known.get(member.broker());
+            boolean electable = process == null || member.incarnation() >= process.keptSince(record);
             Mirror mirror = mirror(member.broker(), model.partition);
-            if (electable && !mirror.lost && !mirror.damaged) {
+            if (electable && !mirror.lost && !mirror.mayLackUnflushed) {
                 model.compare(mirror, model.committedEnd(), "I-02");
             }
         }
     }
 
-    // The lanes.
-
     @Override
     public void onLane(SimBroker broker) {
-        failures.judge(broker);
+        failures.check(broker);
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());
             PartitionModel model = model(view.partition());
@@ -359,38 +348,37 @@ final class Oracle implements SimBroker.Listener {
                 commits.checkFailed(model, mirror, view);
             } else {
                 logs.synchronize(model, mirror, view);
-                commits.judge(model, mirror, view);
+                commits.check(model, mirror, view);
             }
         }
     }
 
-    /** A broker heard a fetch. */
     void onFetch(SeenRecord.Member follower, UUID topicId, int partition, int epoch, long offset) {
         if (topicId.equals(admin.loadedId())) {
             model(partition).onFetch(follower, epoch, offset);
         }
     }
 
-    /** A broker's replicas of the topic that is loaded; of others the records and the roles are judged only. */
+    /** Returns the replicas of the topic under load. For other topics, only states and roles are checked. */
     List<ReplicaView> loaded(SimBroker broker) {
         return broker.replicas(admin.loadedId());
     }
 
-    /** The process died within a step: what it wrote counts, what it thought does not. */
+    /** Called when a process dies during a step. Its writes count; its in-memory state does not. */
     void onCrash(SimBroker broker) {
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());
             if (mirror.log == view.log()) {
-                mirror.corruption(view.log());
+                mirror.corrupt(view.log());
             }
         }
     }
 
     @Override
     public void onStopped(SimBroker broker) {
-        // What a process has not opened since the power failed, it has not forced either.
+        // A log that was not opened since the power failure has not been flushed either.
         mirrors(broker.id).stream()
-                .filter(mirror -> !mirror.lost && !mirror.damaged)
+                .filter(mirror -> !mirror.lost && !mirror.mayLackUnflushed)
                 .forEach(mirror -> mirror.flushed = mirror.end());
     }
 
@@ -398,7 +386,7 @@ final class Oracle implements SimBroker.Listener {
         mirrors(broker.id).forEach(mirror -> {
             Log last = mirror.log;
             if (last != null && last.isFailed()) {
-                mirror.corruption(last);
+                mirror.corrupt(last);
             }
         });
         logs.checkRecoveryPoints(broker);
@@ -410,37 +398,34 @@ final class Oracle implements SimBroker.Listener {
         struck.remove(broker.id);
     }
 
-    /** Power will fail now. */
+    /** Called just before a power failure. */
     void onPowerLost(SimBroker broker) {
         mirrors(broker.id).forEach(mirror -> {
-            logs.checkForced(mirror);
+            logs.checkFlushed(mirror);
             mirror.lost = true;
         });
     }
 
-    /** The next process finds an older copy of what was there, or nothing. */
     void onDirectoryReplaced(SimBroker broker) {
         mirrors(broker.id).forEach(mirror -> {
             mirror.lost = true;
-            mirror.damaged = true;
+            mirror.mayLackUnflushed = true;
             mirror.flushed = 0;
         });
     }
 
-    /** A fault was given to a disk. It comes with some call, or never; until a log fails all of it is judged. */
+    /** Called when a disk fault is armed. It may never trigger, so logs are fully checked until they fail. */
     void onDiskFault(SimBroker broker) {
         struck.add(broker.id);
         mirrors(broker.id).forEach(mirror -> mirror.threatened = true);
     }
 
     @Override
-    public void onGaveUp(SimBroker broker, String what, Throwable thrown) {
-        failures.onGaveUp(broker, what, thrown);
+    public void onFailed(SimBroker broker, String what, Throwable thrown) {
+        failures.onFailed(broker, what, thrown);
     }
 
-    // For people.
-
-    /** How things stand: broker, role, epoch, log end, high watermark, ISR. */
+    /** Formats the cluster state: broker, role, epoch, log end, high watermark and ISR. */
     List<String> table() {
         List<String> lines = new ArrayList<>();
         lines.add(String.format(
@@ -458,7 +443,8 @@ final class Oracle implements SimBroker.Listener {
                         mirror.epoch,
                         mirror.end(),
                         mirror.highWatermark,
-                        (mirror.lost ? "power lost " : "") + failures.gaveUp().getOrDefault(broker.id, "")));
+                        (mirror.lost ? "power lost " : "")
+                                + failures.failedBrokers().getOrDefault(broker.id, "")));
             }
         }
         models.values()

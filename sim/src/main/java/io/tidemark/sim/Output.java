@@ -2,7 +2,7 @@ package io.tidemark.sim;
 
 import java.io.PrintStream;
 
-/** Where the simulator prints: the one place that names the process's output. */
+/** The simulator's only access to standard output. */
 final class Output {
     private static final PrintStream OUT = System.out;
 

@@ -10,52 +10,48 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What is true of one partition, whatever its brokers think. */
+/** The oracle's model of one partition. */
 final class PartitionModel {
     final int partition;
     private final History history;
-    /** Committed batches, in order; what once stands here stays. */
+    /** The committed batches, in order. */
     private final List<SeenBatch> committed = new ArrayList<>();
-    /** Ids of committed records by offset. */
+    /** The ids of the committed records, by offset. */
     private final List<Long> ids = new ArrayList<>();
 
     private final Set<Long> idempotentIds = new HashSet<>();
-    /** All batches that ever were in a log, by epoch and first offset, with the one before each. */
+    /** Every batch ever seen in a log, with its predecessor. */
     private final Map<Place, Link> links = new HashMap<>();
-    /** Who leads or led each epoch. */
+    /** The leader of each epoch. */
     private final Map<Integer, String> writers = new TreeMap<>();
 
-    /** Where the committed part ended when a leader of an epoch was the last to move it. */
+    /** The highest offset committed in each epoch. */
     private final TreeMap<Integer, Long> ends = new TreeMap<>();
 
     @Nullable
     SeenRecord record;
 
-    /** All records that were stored, by their partition epochs. */
+    /** All stored partition states, by partition epoch. */
     private final TreeMap<Integer, SeenRecord> records = new TreeMap<>();
 
-    /** Where the log of its leader ended when an epoch began. */
     private final Map<Integer, Long> epochStarts = new HashMap<>();
 
-    /** The last epoch in which each process asked its leader for records, and up to where it had them then. */
+    /** The latest fetch of each follower incarnation. */
     private final Map<SeenRecord.Member, Fetch> fetches = new HashMap<>();
 
-    /** The highest end that clients may have been told. */
+    /** The highest end offset that clients may have seen. */
     private long shownEnd;
 
-    /** What was given up, by offset; consumers may still have it in their buffers. */
+    /** The ids of lost records, by offset. Consumers may still have them buffered. */
     private final Map<Long, Set<Long>> lost = new HashMap<>();
 
-    /** The last epoch whose leader was allowed to lack something, and did its loss. */
+    /** The latest epoch that started with an unclean election. */
     private int lossEpoch = -1;
 
-    /** What a follower has told its leader. */
     private record Fetch(int epoch, long offset) {}
 
-    /** Where a batch stands. */
     private record Place(int epoch, long base) {}
 
-    /** A batch and the place of its predecessor. */
     private record Link(SeenBatch batch, @Nullable Place before) {}
 
     PartitionModel(int partition, History history) {
@@ -63,7 +59,7 @@ final class PartitionModel {
         this.history = history;
     }
 
-    /** A record was stored; gives the one before. */
+    /** Records a stored partition state and returns the previous one. */
     @Nullable
     SeenRecord store(SeenRecord next) {
         SeenRecord before = record;
@@ -72,7 +68,7 @@ final class PartitionModel {
         return before;
     }
 
-    /** The records of a leader's epoch from one partition epoch to another one, the newest first. */
+    /** Returns the states of a leader epoch within a range of partition epochs, newest first. */
     List<SeenRecord> records(int leaderEpoch, int from, int to) {
         List<SeenRecord> some = new ArrayList<>(
                 records.subMap(from, true, Math.max(from, to), true).values());
@@ -81,7 +77,6 @@ final class PartitionModel {
         return some;
     }
 
-    /** The newest record of a leader's epoch. */
     @Nullable
     SeenRecord newest(int leaderEpoch) {
         for (SeenRecord known : records.descendingMap().values()) {
@@ -92,7 +87,7 @@ final class PartitionModel {
         return null;
     }
 
-    /** A leader heard a fetch, which tells it that the follower has everything below an offset, unless it diverges. */
+    /** Records a fetch, which acknowledges everything below its offset unless the logs diverge. */
     void onFetch(SeenRecord.Member follower, int epoch, long offset) {
         fetches.merge(
                 follower,
@@ -101,12 +96,11 @@ final class PartitionModel {
                         before.epoch > epoch || (before.epoch == epoch && before.offset > offset) ? before : now);
     }
 
-    /** A leader's epoch begins. */
     void begin(int epoch, long startOffset) {
         epochStarts.put(epoch, startOffset);
     }
 
-    /** Who joins the ISR has told the leader of this epoch that it has all that the epoch began with, and has it. */
+    /** Checks that a joining replica has the records up to the epoch's start offset, and has acknowledged them. */
     void checkJoin(SeenRecord joined, Mirror joiner, Mirror leader, SeenRecord.Member member) {
         compare(joiner, committedEnd(), "I-15");
         long start = epochStarts.getOrDefault(joined.leaderEpoch(), 0L);
@@ -117,20 +111,19 @@ final class PartitionModel {
         if (fetch == null || fetch.epoch != joined.leaderEpoch() || fetch.offset < start || !hasAll) {
             throw new SimViolation(
                     "I-15",
-                    member + " joined the ISR without what the epoch began with: partition=" + partition
+                    member + " joined the ISR before reaching the epoch start offset: partition=" + partition
                             + ", epochStart=" + start + ", fetch=" + fetch + ", last=" + last + ", found=" + found
                             + ", record=" + joined);
         }
     }
 
-    /** The record, if it makes this broker the leader. */
+    /** Returns the partition state if it names this broker as leader. */
     @Nullable
     SeenRecord electing(int broker) {
         SeenRecord current = record;
         return current != null && current.leader().broker() == broker ? current : null;
     }
 
-    /** Exclusive end of what any leader ever justly called committed. */
     long committedEnd() {
         return committed.isEmpty() ? 0 : committed.get(committed.size() - 1).next();
     }
@@ -144,8 +137,8 @@ final class PartitionModel {
     }
 
     /**
-     * What an epoch's leader has to have: a leader that stood still, and enters an epoch that is over, lacks what later
-     * ones committed meanwhile.
+     * Returns the end offset that an epoch's leader must have. A stalled leader may enter an epoch late, and lacks what
+     * later epochs committed.
      */
     long committedUpTo(int epoch) {
         long end = ends.headMap(epoch, true).values().stream()
@@ -155,7 +148,6 @@ final class PartitionModel {
         return Math.min(end, committedEnd());
     }
 
-    /** The high watermark of an epoch's leader passed the batches up to an offset. */
     void commit(Mirror mirror, long highWatermark, int epoch) {
         while (committedEnd() < highWatermark) {
             long at = committedEnd();
@@ -173,7 +165,8 @@ final class PartitionModel {
                     throw new SimViolation("I-19", "committed a second time, at offset " + ids.size() + ": " + sent);
                 }
                 if (sent.outcome == History.Outcome.REFUSED) {
-                    throw new SimViolation("I-18", "refused for good, then committed at " + ids.size() + ": " + sent);
+                    throw new SimViolation(
+                            "I-18", "definitely rejected, then committed at " + ids.size() + ": " + sent);
                 }
                 ids.add(id);
             }
@@ -181,17 +174,17 @@ final class PartitionModel {
         ends.merge(epoch, committedEnd(), Math::max);
     }
 
-    /** Whether a leader was elected that may lack committed records, and neither it nor a later one has begun yet. */
+    /** Returns whether an unclean election is stored, but no leader has started since. */
     boolean awaitsLoss() {
         return record != null && record.lossEpoch() > lossEpoch;
     }
 
-    /** Whether a later epoch began with a loss. */
+    /** Returns whether a later epoch started with data loss. */
     boolean isBeforeLoss(int epoch) {
         return epoch < lossEpoch;
     }
 
-    /** A leader begins that may lack committed records: what it lacks is given up. Gives from where on. */
+    /** Discards the committed records that an unclean leader lacks, and returns the first lost offset. */
     long lose(Mirror leader, int epoch) {
         lossEpoch = Math.max(lossEpoch, epoch);
         int place = 0;
@@ -215,12 +208,11 @@ final class PartitionModel {
         return end;
     }
 
-    /** Whether a record stood committed at an offset before it was given up. */
     boolean wasLost(long offset, long id) {
         return lost.getOrDefault(offset, Set.of()).contains(id);
     }
 
-    /** The current leader would tell clients this end; gives the one that it went back from, -1 if it did not. */
+    /** Records the end offset visible to clients. Returns the previous one if it decreased, otherwise -1. */
     long show(long end) {
         if (end >= 0 && end < shownEnd) {
             return shownEnd;
@@ -229,7 +221,6 @@ final class PartitionModel {
         return -1;
     }
 
-    /** Compares a replica with what is committed, up to an offset. */
     void compare(Mirror mirror, long toOffset, String invariant) {
         long end = Math.min(toOffset, committedEnd());
         long from = Math.max(mirror.verifiedEnd, mirror.start);
@@ -253,7 +244,7 @@ final class PartitionModel {
         }
     }
 
-    /** Whether a replica has exactly what is committed, up to an offset that is committed itself. */
+    /** Returns whether the replica matches the committed log up to a committed offset. */
     boolean agrees(Mirror mirror, long toOffset) {
         for (int i = 0; i < mirror.batches.size() && mirror.batches.get(i).base() < toOffset; i++) {
             if (!isCommitted(mirror.batches.get(i))) {
@@ -277,7 +268,7 @@ final class PartitionModel {
         return low;
     }
 
-    /** A batch was found at the end of a replica's log. */
+    /** Checks a newly appended batch against its predecessor and the other replicas. */
     void link(Mirror mirror, SeenBatch batch) {
         if (batch.base() != mirror.end()) {
             throw new SimViolation(
@@ -288,7 +279,7 @@ final class PartitionModel {
         if (batch.epoch() < mirror.lastEpoch()) {
             throw new SimViolation(
                     "I-06",
-                    "epochs go back in the log of broker " + mirror.broker + ": partition=" + partition + ", before="
+                    "epochs decrease in the log of broker " + mirror.broker + ": partition=" + partition + ", before="
                             + mirror.lastEpoch() + ", batch=" + batch);
         }
         SeenBatch before = mirror.batches.isEmpty() ? null : mirror.batches.get(mirror.batches.size() - 1);
@@ -309,7 +300,6 @@ final class PartitionModel {
         mirror.batches.add(batch);
     }
 
-    /** Somebody acts as leader of an epoch. */
     void leads(int epoch, String who) {
         String other = writers.putIfAbsent(epoch, who);
         if (other != null && !other.equals(who)) {
@@ -320,12 +310,10 @@ final class PartitionModel {
         }
     }
 
-    /** Number of epochs that had a leader at work. */
     int leadersSeen() {
         return writers.size();
     }
 
-    /** Whether a batch is committed just so. */
     boolean isCommitted(SeenBatch batch) {
         int place = placeOf(batch.base());
         return place < committed.size() && committed.get(place).isSameAs(batch);

@@ -8,11 +8,11 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
 import java.util.Set;
 
-/** All machines lose their power at once, where records count when they are forced. */
+/** Power failures and the durability of flushed records. */
 final class PowerScenarios {
-    // I-03, FSYNCED, R=3, minIsr=2: all machines lose power at the moment of the last acknowledgement.
-    void shouldLoseNothingAcknowledgedWhenAllLosePowerAtOnceAndRecordsAreForced() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // I-03: power fails at the moment of the last acknowledgement.
+    void shouldKeepFsyncedRecordsWhenAllBrokersLosePower() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             for (int round = 0; round < 5; round++) {
                 scenario.commit(7);
                 long committed = scenario.model().committedEnd();
@@ -23,25 +23,24 @@ final class PowerScenarios {
                 assertTrue(scenario.model().committedEnd() > committed);
             }
             scenario.end();
-            String reached = "leader elected after a power failure, by what it had forced";
+            String reached = "leader elected on flushed data after a power failure";
             assertTrue(scenario.cluster.oracle().sometimes().counts().containsKey(reached));
         }
     }
 
-    // R=3, minIsr=2: what was committed while copies counted unforced is on all disks before the record says FSYNCED;
-    // then all lose power at once. The durability is changed under load, there and back.
-    void shouldLoseNothingAcknowledgedAfterTheTopicIsAlteredToBeForced() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // The durability changes in both directions under load. Earlier commits must be flushed before the partition state
+    // says FSYNCED.
+    void shouldKeepEarlierRecordsAfterATopicBecomesFsynced() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             for (int round = 0; round < 3; round++) {
                 scenario.alter("durability", "REPLICATED");
                 scenario.await(
-                        "copies count unforced",
+                        "durability is REPLICATED",
                         () -> scenario.record().durability().equals("REPLICATED"));
                 scenario.commit(7);
                 scenario.send(3);
                 scenario.alter("durability", "FSYNCED");
-                scenario.await(
-                        "copies count when forced", () -> scenario.record().fsynced());
+                scenario.await("durability is FSYNCED", () -> scenario.record().fsynced());
                 long committed = scenario.model().committedEnd();
                 scenario.cluster.brokers().forEach(scenario::powerOff);
                 scenario.cluster.brokers().forEach(scenario::start);
@@ -52,13 +51,12 @@ final class PowerScenarios {
         }
     }
 
-    // R=3, minIsr=2: a member has not heard of the new durability, and has forced nothing yet: the record does not
-    // promise its disk before.
-    void shouldPromiseNoDiskThatHasNotForcedWhatWasCommittedBefore() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // One ISR member has not seen the new durability and has flushed nothing.
+    void shouldNotReportFsyncedBeforeEveryMemberHasFlushed() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             scenario.alter("durability", "REPLICATED");
             scenario.await(
-                    "copies count unforced",
+                    "durability is REPLICATED",
                     () -> scenario.record().durability().equals("REPLICATED"));
             scenario.commit(7);
             SimBroker leader = scenario.leader();
@@ -71,17 +69,16 @@ final class PowerScenarios {
             scenario.runFor(Scenario.SECOND_NS);
             Scenario.demand("I-08", scenario.record().durability().equals("FSYNCING"), "one disk is missing");
             assertTrue(scenario.isInSync(member));
-            scenario.mend(member);
-            scenario.await("copies count when forced", () -> scenario.record().fsynced());
+            scenario.heal(member);
+            scenario.await("durability is FSYNCED", () -> scenario.record().fsynced());
             scenario.commit(3);
             scenario.end();
         }
     }
 
-    // D-05, FSYNCED, R=3, minIsr=2: a force fails once. The next one would succeed, and write nothing of what that one
-    // was for.
-    void shouldNotBelieveAForceAfterOneThatFailed() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // D-05: a second fsync would succeed without writing the pages of the failed one.
+    void shouldNotRetryAFailedFsync() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(3);
             scenario.runFor(SECOND_NS);
@@ -100,8 +97,8 @@ final class PowerScenarios {
         }
     }
 
-    // D-07, R=3, minIsr=2: a broker has stopped in good order, and then its machine loses power.
-    void shouldHaveForcedEverythingWhenABrokerHasStopped() {
+    // D-07: power fails after a clean shutdown.
+    void shouldFlushEverythingInACleanShutdown() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker b = scenario.replica(0, scenario.leader());
             scenario.commit(7);
@@ -114,8 +111,8 @@ final class PowerScenarios {
         }
     }
 
-    // I-08, R=3, minIsr=2, records may be given up for a leader: all lose power after they noted their high watermarks.
-    // What the next leader appends is not committed because something else once was, up to there.
+    // I-08: power fails after the high watermarks were checkpointed. After the unclean election, the old checkpoint
+    // must not commit new records.
     void shouldNotTakeForCommittedWhatCameAfterALoss() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             scenario.alter("unclean.leader.election.enable", "true");
@@ -131,22 +128,21 @@ final class PowerScenarios {
             scenario.cluster.brokers().stream().filter(each -> each != a).forEach(scenario::start);
             scenario.runFor(4 * SECOND_NS);
             scenario.start(a);
-            scenario.await("records are given up", () -> scenario.model().committedEnd() == 7);
+            scenario.await("records are lost", () -> scenario.model().committedEnd() == 7);
             assertEquals(a, scenario.leader());
             scenario.isolate(a);
             scenario.appendAtLeader();
             scenario.kill(a);
             scenario.restart(a);
             scenario.awaitLeader(a);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.commit(1);
             scenario.end();
         }
     }
 
-    // I-17, R=3, minIsr=2: A leads with records of its own that nobody else has. It was away for a whole epoch, whose
-    // records a consumer has read at the same offsets, and only A is left.
-    void shouldTellReadersOfALossWhereTheLogsPart() {
+    // I-17: only A survives. It missed an epoch, and has other records at offsets that a consumer has read.
+    void shouldReportALossFromWhereTheLogsDiverge() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
             SimBroker b = scenario.replica(0, a);
@@ -160,7 +156,7 @@ final class PowerScenarios {
             scenario.await("all is read", () -> scenario.client.positionOf(0) == 8);
             scenario.kill(b);
             scenario.kill(c);
-            scenario.mend(a);
+            scenario.heal(a);
             scenario.restart(a);
             scenario.await(
                     "A is alone",
@@ -171,16 +167,19 @@ final class PowerScenarios {
             scenario.start(c);
             scenario.await(
                     "the consumer is told",
-                    () -> scenario.cluster.oracle().sometimes().counts().containsKey("consumer told of lost records"));
+                    () -> scenario.cluster
+                            .oracle()
+                            .sometimes()
+                            .counts()
+                            .containsKey("consumer notified of lost records"));
             scenario.commit(1);
             scenario.end();
         }
     }
 
-    // I-12, FSYNCED, R=3, minIsr=2: one of those who lost power lost its disk too: it must not lead before it has
-    // fetched.
+    // I-12, FSYNCED: one broker also loses its disk, and must catch up before it leads.
     void shouldNotElectAReplacedDiskAfterAPowerFailureOfAll() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker leader = scenario.leader();
             scenario.commit(7);
             scenario.cluster.brokers().forEach(scenario::powerOff);

@@ -5,9 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Processes that die, stand still, are stopped or slow, and machines that lose power. A power failure is left out where
- * what is promised would not hold any more: it needs a member of the ISR that keeps everything, or copies that are
- * forced.
+ * Process and machine faults: crashes, pauses, shutdowns, clock errors and power failures. Unless the run is lossy or
+ * the topic is FSYNCED, power fails only if an intact ISR member remains.
  */
 final class ProcessFaults implements FaultFamily {
     private static final long TAIL_NS = 200_000_000L;
@@ -22,7 +21,7 @@ final class ProcessFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         if (fault.kind() != Fault.Kind.KILL_LEADER) {
             return end(fault, broker);
         }
@@ -30,12 +29,12 @@ final class ProcessFaults implements FaultFamily {
         return fault.number() % 2 == 0 ? endWithTail(fault, leader) : end(fault, leader);
     }
 
-    /** Another replica does not get the leader's last records; soon after the leader is killed, and maybe the next. */
+    /** Withholds the leader's last records from a replica, then kills the leader and sometimes its successor. */
     private boolean endWithTail(Fault fault, SimBroker leader) {
-        SimBroker.BrokerProcess life = leader.life();
+        SimBroker.BrokerProcess process = leader.process();
         PartitionModel model = model(fault);
         SeenRecord record = model.record;
-        if (life == null || record == null) {
+        if (process == null || record == null) {
             return false;
         }
         List<Integer> others = new ArrayList<>(record.assignment());
@@ -48,14 +47,14 @@ final class ProcessFaults implements FaultFamily {
         cluster.network().cut(from, to);
         nemesis.later(TAIL_NS + fault.durationNs(), () -> cluster.network().heal(from, to));
         nemesis.later(TAIL_NS, () -> {
-            if (leader.life() == life) {
+            if (leader.process() == process) {
                 end(fault, leader);
             }
         });
         if (fault.number() % 4 == 0) {
             Fault next = new Fault(
                     fault.atNs(), fault.kind(), fault.broker(), fault.other(), fault.durationNs(), fault.number() + 2);
-            nemesis.later(TAIL_NS + cluster.world().knobs().sessionTtlMs() * 1_500_000L, () -> nemesis.strike(next));
+            nemesis.later(TAIL_NS + cluster.world().knobs().sessionTtlMs() * 1_500_000L, () -> nemesis.inject(next));
         }
         return true;
     }
@@ -64,7 +63,7 @@ final class ProcessFaults implements FaultFamily {
         return cluster.oracle().model(fault.number() % cluster.world().knobs().partitions());
     }
 
-    /** Who leads some partition, or else the broker that was drawn. */
+    /** Returns the leader of some partition, or {@code other} if there is none. */
     private SimBroker leader(Fault fault, SimBroker other) {
         SeenRecord record = model(fault).record;
         return record == null || record.leader().broker() < 0
@@ -73,8 +72,8 @@ final class ProcessFaults implements FaultFamily {
     }
 
     private boolean end(Fault fault, SimBroker broker) {
-        SimBroker.BrokerProcess life = broker.life();
-        if (life == null) {
+        SimBroker.BrokerProcess process = broker.process();
+        if (process == null) {
             return false;
         }
         switch (fault.kind()) {
@@ -85,7 +84,7 @@ final class ProcessFaults implements FaultFamily {
             }
             case CRASH_IN_DISK_CALL -> {
                 broker.disk().crashAt(1 + fault.number() % 40);
-                nemesis.reached("broker crashed at a call of its disk");
+                nemesis.reached("broker crashed in a disk call");
                 restartLater(broker, fault.durationNs());
             }
             case POWER -> {
@@ -102,15 +101,15 @@ final class ProcessFaults implements FaultFamily {
                     return false;
                 }
                 powerFail(broker, fault.durationNs(), fault.number());
-                nemesis.reached("a part of what was not forced was left");
+                nemesis.reached("unflushed data partly survived");
             }
             case STALL -> {
-                life.stall(fault.number(), fault.durationNs());
-                nemesis.reached("agent stood still alone");
+                process.stall(fault.number(), fault.durationNs());
+                nemesis.reached("single agent stalled");
             }
-            case PAUSE -> pause(broker, life, fault.durationNs());
+            case PAUSE -> pause(broker, process, fault.durationNs());
             case LONG_PAUSE -> {
-                pause(broker, life, cluster.world().knobs().sessionTtlMs() * 10_000_000L);
+                pause(broker, process, cluster.world().knobs().sessionTtlMs() * 10_000_000L);
                 nemesis.reached("broker paused for long");
             }
             case STOP -> {
@@ -121,7 +120,7 @@ final class ProcessFaults implements FaultFamily {
                 });
             }
             case CLOCK_RATE -> {
-                // A broker whose clock is slow takes its session for valid when it is over.
+                // With a slow clock, a broker considers an expired session valid.
                 cluster.oracle().logs().onSessionsEnded();
                 broker.machine.rateClock(CLOCK_RATES[fault.number() % CLOCK_RATES.length], nowNs());
                 nemesis.later(fault.durationNs(), () -> broker.machine.rateClock(1, nowNs()));
@@ -155,7 +154,7 @@ final class ProcessFaults implements FaultFamily {
         restartLater(broker, forNs);
     }
 
-    /** Where copies are forced, or may be lost, any machine may lose power, and often all do at once. */
+    /** In FSYNCED or lossy runs, any machine may lose power, and often all do. */
     private boolean powerFailAnywhere(Fault fault, SimBroker broker) {
         if (fault.number() % 2 == 0) {
             powerFail(broker, fault.durationNs());
@@ -170,30 +169,29 @@ final class ProcessFaults implements FaultFamily {
         return true;
     }
 
-    /** Ends a process at this moment. */
     void kill(SimBroker broker) {
         broker.kill();
         cluster.oracle().onDied(broker);
     }
 
-    private void pause(SimBroker broker, SimBroker.BrokerProcess life, long forNs) {
+    private void pause(SimBroker broker, SimBroker.BrokerProcess process, long forNs) {
         if (forNs > cluster.world().knobs().sessionTtlMs() * 1_000_000L) {
             nemesis.reached("broker paused beyond its session");
         }
-        life.pause(forNs);
-        Coordination client = life.coordination.inner();
-        // Renewals are the process's own: none goes out while it stands still.
+        process.pause(forNs);
+        Coordination client = process.coordination.inner();
+        // A paused process does not renew its session.
         cluster.store().faults().partition(client);
         cluster.world().scheduler().after(forNs, () -> {
-            // Another pause may be longer.
-            if (broker.life() == life && !life.isPaused()) {
+            // An overlapping pause may last longer.
+            if (broker.process() == process && !process.isPaused()) {
                 cluster.store().faults().heal(client);
-                life.wakeAll();
+                process.wakeAll();
             }
         });
     }
 
-    /** Starts a broker after a while, and again until it does start. */
+    /** Starts the broker after a delay, retrying until it succeeds. */
     void restartLater(SimBroker broker, long delayNs) {
         if (delayNs < cluster.world().knobs().sessionTtlMs() * 1_000_000L) {
             nemesis.reached("restarted within its session");
@@ -207,7 +205,7 @@ final class ProcessFaults implements FaultFamily {
         }
     }
 
-    /** Starts a broker; one with another folder than before only when its id is free, as it would be told to. */
+    /** Starts a broker. If its directory was replaced, first waits for the old registration to end. */
     void startWhenFree(SimBroker broker) {
         if (broker.isRunning()) {
             return;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What must hold of every stored state record, and of every step from one to the next (I-14, I-15, C-01, C-04). */
+/** Checks every stored partition state and every transition between states (I-14, I-15, C-01, C-04). */
 final class RecordRules {
     private RecordRules() {}
 
@@ -22,7 +22,8 @@ final class RecordRules {
         boolean disjoint = isr.stream().noneMatch(elr::contains);
         boolean elrFits = elr.isEmpty() || isr.size() < record.minIsr();
         if (!leaderFits || !assigned || !distinct || !disjoint || !elrFits) {
-            throw new SimViolation("I-14", "a stored record is malformed: partition=" + partition + ", " + record);
+            throw new SimViolation(
+                    "I-14", "a stored partition state is malformed: partition=" + partition + ", " + record);
         }
     }
 
@@ -36,17 +37,17 @@ final class RecordRules {
         if (next.partitionEpoch() != before.partitionEpoch() + 1
                 || next.leaderEpoch() < before.leaderEpoch()
                 || next.leaderEpoch() > before.leaderEpoch() + 1) {
-            throw new SimViolation("I-14", "epochs do not go on: " + where);
+            throw new SimViolation("I-14", "epochs do not advance: " + where);
         }
         if (next.controllerEpoch() < before.controllerEpoch()) {
             throw new SimViolation("C-01", "a deposed controller wrote: " + where);
         }
         checkMove(before, next, where, sometimes);
         boolean leaderChanged = !next.leader().equals(before.leader());
-        // A replica that is taken out begins a term as well: what it fetched before says nothing of a log that is gone.
+        // Removing a replica also starts an epoch, because its earlier fetches describe a deleted log.
         boolean isTakenOut = before.assignment().stream().anyMatch(broker -> !next.isHolder(broker))
                 || before.target().stream().anyMatch(broker -> !next.isHolder(broker));
-        // Fetches of before say nothing of the disks when copies begin to count by another rule.
+        // So does a change of durability, because earlier fetches do not imply an fsync.
         boolean isOtherRule = !next.durability().equals(before.durability()) && !next.fsynced();
         boolean isOtherTerm = leaderChanged || isTakenOut || isOtherRule || before.isSameInNextEpoch(next);
         if (isOtherTerm != (next.leaderEpoch() > before.leaderEpoch())) {
@@ -64,7 +65,7 @@ final class RecordRules {
         checkEligibleKept(before, next, where);
     }
 
-    /** Records are given up only where nobody is left who has all of them, and the record says so (I-17). */
+    /** Records may be lost only if no complete replica remains, and the state must record the loss (I-17). */
     private static void checkLoss(
             SeenRecord before,
             SeenRecord next,
@@ -74,12 +75,12 @@ final class RecordRules {
         boolean isAlone =
                 next.isr().equals(List.of(next.leader())) && next.elr().isEmpty();
         if (before.hasElectable(registered) || !isAlone || next.lossFrom() >= 0) {
-            throw new SimViolation("I-17", "records were given up without need, or not noted: " + where);
+            throw new SimViolation("I-17", "unnecessary or unrecorded unclean election: " + where);
         }
-        sometimes.reached("records given up for a leader");
+        sometimes.reached("unclean election");
     }
 
-    /** Replicas change at one write, from which all that are wanted are in the ISR, and never below the minimum. */
+    /** The assignment switches in one write, with all target replicas in the ISR and min ISR met. */
     private static void checkMove(SeenRecord before, SeenRecord next, String where, Sometimes sometimes) {
         Set<Integer> replicas = new HashSet<>(before.assignment());
         boolean isSameSet = replicas.equals(new HashSet<>(next.assignment()));
@@ -114,20 +115,23 @@ final class RecordRules {
         long inIsr = SeenRecord.incarnationIn(before.isr(), leader);
         long inElr = SeenRecord.incarnationIn(before.elr(), leader);
         long entry = Math.max(inIsr, inElr);
-        SeenBroker life = registered.get(leader);
+        SeenBroker process = registered.get(leader);
         if (entry < 0) {
             throw new SimViolation("I-17", "a leader from outside ISR and ELR: " + where);
         }
-        if (life != null && life.incarnation() == next.leader().incarnation() && entry < life.keptSince(next)) {
-            throw new SimViolation("I-12", "a leader that may have lost records: registration=" + life + ", " + where);
+        if (process != null
+                && process.incarnation() == next.leader().incarnation()
+                && entry < process.keptSince(next)) {
+            throw new SimViolation(
+                    "I-12", "a leader that may have lost records: registration=" + process + ", " + where);
         }
         for (SeenRecord.Member member : next.isr()) {
             if (!member.equals(next.leader()) && !before.isr().contains(member)) {
                 throw new SimViolation("I-15", "an election let " + member + " into the ISR: " + where);
             }
         }
-        if (life != null && entry < life.intactSince()) {
-            sometimes.reached("leader elected after a power failure, by what it had forced");
+        if (process != null && entry < process.intactSince()) {
+            sometimes.reached("leader elected on flushed data after a power failure");
         }
         sometimes.reached("leader changed");
         if (inElr >= 0) {
@@ -149,9 +153,10 @@ final class RecordRules {
                 continue;
             }
             sometimes.reached("ISR grew");
-            SeenBroker life = registered.get(member.broker());
-            if (life == null || !life.running() || life.incarnation() != member.incarnation()) {
-                throw new SimViolation("I-15", member + " joined the ISR, but is registered as " + life + ": " + where);
+            SeenBroker process = registered.get(member.broker());
+            if (process == null || !process.running() || process.incarnation() != member.incarnation()) {
+                throw new SimViolation(
+                        "I-15", member + " joined the ISR, but is registered as " + process + ": " + where);
             }
         }
         if (next.isr().size() < before.isr().size()) {
@@ -159,7 +164,7 @@ final class RecordRules {
         }
     }
 
-    /** Who leaves below minISR stays eligible, as those do who were, until the ISR has its minimum again. */
+    /** Replicas that leave an ISR below min ISR stay eligible until it recovers. */
     private static void checkEligibleKept(SeenRecord before, SeenRecord next, String where) {
         if (next.isr().size() >= next.minIsr()) {
             return;

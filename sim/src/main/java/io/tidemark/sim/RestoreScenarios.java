@@ -34,7 +34,7 @@ final class RestoreScenarios {
 
             scenario.runFor(31 * SECOND_NS);
 
-            Scenario.demand("C-09", scenario.leader().hasGivenUp(), "the broker stops");
+            Scenario.demand("C-09", scenario.leader().hasFailed(), "the broker stops");
             recover(scenario, current);
         }
     }
@@ -42,7 +42,7 @@ final class RestoreScenarios {
     void shouldRejectAnOlderStoreAmongOtherFaults() {
         for (long seed = 1; seed <= 2; seed++) {
             assertNull(
-                    SimRun.of(seed, "ROLL_BACK_STORE KILL_LEADER LOSE_ANSWER MOVE", false)
+                    SimRun.of(seed, "ROLL_BACK_STORE KILL_LEADER LOSE_REPLY MOVE", false)
                             .run()
                             .violation(),
                     "seed=" + seed);
@@ -68,7 +68,7 @@ final class RestoreScenarios {
             running.forEach(scenario::start);
             scenario.stepUntil("all stop", () -> {
                 Scenario.demand("C-09", scenario.cluster.oracle().registered().isEmpty(), "no broker registers");
-                return running.stream().allMatch(SimBroker::hasGivenUp);
+                return running.stream().allMatch(SimBroker::hasFailed);
             });
 
             recover(scenario, current);

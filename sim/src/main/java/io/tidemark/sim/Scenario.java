@@ -7,9 +7,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run whose events are told one by one: a cluster at which nothing is odd, one partition, one client that sends what
- * it is told to. The oracle judges each step as in every run, and the end is the same: all must come to rest, all
- * replicas must be equal, and everything that was acknowledged must have been read.
+ * A scripted run, by default with one partition and one client. The oracle checks every step, as in a seeded run. At
+ * the end the cluster must converge, all replicas must match, and every acknowledged record must have been read.
  */
 final class Scenario implements AutoCloseable {
     static final long SECOND_NS = 1_000_000_000L;
@@ -35,23 +34,21 @@ final class Scenario implements AutoCloseable {
         runFor(SECOND_NS);
     }
 
-    /** A story of a topic whose copies count when they are forced. */
-    static Scenario forced(int brokers, int replicationFactor, int minIsr) {
-        return new Scenario(Knobs.plain(brokers, 1, replicationFactor, minIsr).whereCopiesAreForced());
+    /** Creates a scenario with an FSYNCED topic. */
+    static Scenario fsynced(int brokers, int replicationFactor, int minIsr) {
+        return new Scenario(Knobs.plain(brokers, 1, replicationFactor, minIsr).withFsync());
     }
 
-    /** A story of several partitions, on brokers of one or two lanes: those with odd ids begin with two. */
+    /** Creates a scenario with several partitions. Brokers with odd ids start with two lanes. */
     static Scenario spread(int brokers, int partitions, int replicationFactor, int minIsr) {
         return new Scenario(
                 Knobs.plain(brokers, partitions, replicationFactor, minIsr).withLanes(2));
     }
 
-    /** A story of brokers that go on with acks ALL when they lose the coordination service. */
+    /** Creates a scenario with the CONTINUE_ACKS_ALL policy. */
     static Scenario continuing(int brokers, int replicationFactor, int minIsr) {
         return new Scenario(Knobs.plain(brokers, 1, replicationFactor, minIsr).whereBrokersContinue());
     }
-
-    // What is there.
 
     PartitionModel model() {
         return cluster.oracle().model(0);
@@ -60,17 +57,16 @@ final class Scenario implements AutoCloseable {
     SeenRecord record() {
         SeenRecord record = model().record;
         if (record == null) {
-            throw new IllegalStateException("the partition has no record");
+            throw new IllegalStateException("the partition has no partition state");
         }
         return record;
     }
 
-    /** Who leads by the record. */
     SimBroker leader() {
         return cluster.broker(record().leader().broker());
     }
 
-    /** The nth broker of the assignment that is none of these. */
+    /** Returns the nth broker of the assignment, skipping {@code others}. */
     SimBroker replica(int nth, SimBroker... others) {
         int left = nth;
         for (int id : record().assignment()) {
@@ -82,7 +78,6 @@ final class Scenario implements AutoCloseable {
         throw new IllegalArgumentException("there is no such replica: nth=" + nth + ", record=" + record());
     }
 
-    /** Who is controller. */
     SimBroker controller() {
         return cluster.broker(cluster.oracle().controller());
     }
@@ -95,26 +90,24 @@ final class Scenario implements AutoCloseable {
         return cluster.oracle().mirror(broker.id, 0);
     }
 
-    /** What the story is told for: where it does not hold, an invariant is broken. */
+    /** Reports a violation of the invariant unless the condition holds. */
     static void demand(String invariant, boolean holds, String what) {
         if (!holds) {
-            throw new SimViolation(invariant, "the story did not go as told: " + what);
+            throw new SimViolation(invariant, "scenario expectation failed: " + what);
         }
     }
-
-    // What happens.
 
     void runFor(long ns) {
         cluster.runFor(ns);
     }
 
-    /** Waits as {@link #await}, and looks after every single step. */
+    /** Like {@link #await}, but evaluates the condition after every step. */
     void stepUntil(String what, BooleanSupplier condition) {
         SimScheduler scheduler = cluster.world().scheduler();
         long untilNs = scheduler.nowNs() + BOUND_NS;
         while (!condition.getAsBoolean()) {
             if (!scheduler.step(untilNs)) {
-                throw new SimViolation("L-02", "did not happen: " + what);
+                throw new SimViolation("L-02", "timed out waiting for: " + what);
             }
             cluster.afterStep();
         }
@@ -123,11 +116,12 @@ final class Scenario implements AutoCloseable {
     void await(String what, BooleanSupplier condition) {
         if (!cluster.await(BOUND_NS, condition)) {
             throw new SimViolation(
-                    "L-02", "did not happen: " + what + "; " + cluster.oracle().table());
+                    "L-02",
+                    "timed out waiting for: " + what + "; " + cluster.oracle().table());
         }
     }
 
-    /** Sends records that wait for all in-sync replicas. */
+    /** Sends records with acks ALL. */
     History.Sent[] send(int count) {
         History.Sent[] sent = new History.Sent[count];
         for (int i = 0; i < count; i++) {
@@ -146,13 +140,12 @@ final class Scenario implements AutoCloseable {
         }
     }
 
-    /** Sends a record that waits for the leader's log only, and waits for its acknowledgement. */
+    /** Sends a record with acks LEADER and waits for the acknowledgement. */
     void appendAtLeader() {
         History.Sent sent = client.send(false);
         await("acknowledged by the leader: " + sent, () -> sent.outcome == History.Outcome.OK);
     }
 
-    /** The same with several records at once. */
     void appendAtLeader(int count) {
         List<History.Sent> sent = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -163,7 +156,7 @@ final class Scenario implements AutoCloseable {
                 () -> sent.stream().allMatch(each -> each.outcome == History.Outcome.OK));
     }
 
-    /** Changes a setting of the topic; does not wait. */
+    /** Changes a topic setting without waiting. */
     void alter(String setting, String value) {
         var unused = client.client().alterTopic(SimClient.TOPIC, Map.of(setting, value));
     }
@@ -173,14 +166,13 @@ final class Scenario implements AutoCloseable {
         cluster.oracle().onDied(broker);
     }
 
-    /** The machine of a broker loses its power, and what was not forced. */
     void powerOff(SimBroker broker) {
         cluster.oracle().onPowerLost(broker);
         broker.powerFail();
         cluster.oracle().onDied(broker);
     }
 
-    /** A broker dies, and its disk is replaced by an empty one; it starts when its registration has ended. */
+    /** Kills a broker, wipes its disk, and starts it once its registration has ended. */
     void replaceDisk(SimBroker broker) {
         kill(broker);
         cluster.oracle().onPowerLost(broker);
@@ -193,18 +185,17 @@ final class Scenario implements AutoCloseable {
         awaitRegistered(broker);
     }
 
-    /** A stored batch of a broker's log changes by itself. */
-    void corruption(SimBroker broker, long offset) {
-        broker.damageBatch(0, offset);
+    void corrupt(SimBroker broker, long offset) {
+        broker.corruptBatch(0, offset);
         log(broker).rot(offset);
     }
 
-    /** Somebody deletes a broker's log while its process is dead. */
+    /** The broker must be dead. */
     void deleteLog(SimBroker broker) {
         broker.deleteLog(0);
         Mirror log = log(broker);
         log.lost = true;
-        log.damaged = true;
+        log.mayLackUnflushed = true;
         log.flushed = 0;
     }
 
@@ -220,86 +211,82 @@ final class Scenario implements AutoCloseable {
         cluster.network().cut(other.machine.host, one.machine.host);
     }
 
-    void mend(SimBroker one, SimBroker other) {
+    void heal(SimBroker one, SimBroker other) {
         cluster.network().heal(one.machine.host, other.machine.host);
         cluster.network().heal(other.machine.host, one.machine.host);
     }
 
-    /** What a broker sends to the client does not arrive, and what the client sends does until then. */
+    /** Blocks traffic from the broker to the client only. */
     void cutClient(SimBroker broker) {
         cluster.network().cut(broker.machine.host, client.machine.host);
     }
 
-    /** Neither hears the other. */
     void cutClientBothWays(SimBroker broker) {
         cutClient(broker);
         cluster.network().cut(client.machine.host, broker.machine.host);
     }
 
-    /** Resets the client's connections to a broker; gives how many. */
+    /** Resets the client's connections to a broker and returns their number. */
     int resetClient(SimBroker broker) {
         return cluster.network().reset(broker.machine.host, client.machine.host);
     }
 
-    void mendClient(SimBroker broker) {
+    void healClient(SimBroker broker) {
         cluster.network().heal(broker.machine.host, client.machine.host);
         cluster.network().heal(client.machine.host, broker.machine.host);
     }
 
-    /** Cuts a broker from all other brokers. */
     void isolate(SimBroker broker) {
         cluster.brokers().stream().filter(other -> other != broker).forEach(other -> cut(broker, other));
     }
 
     /** Ends {@link #isolate}. */
-    void mend(SimBroker broker) {
-        cluster.brokers().stream().filter(other -> other != broker).forEach(other -> mend(broker, other));
+    void heal(SimBroker broker) {
+        cluster.brokers().stream().filter(other -> other != broker).forEach(other -> heal(broker, other));
     }
 
-    /** A broker's messages to the coordination service vanish. */
     void cutFromCoordination(SimBroker broker) {
-        cluster.store().faults().partition(life(broker).coordination.inner());
+        cluster.store().faults().partition(process(broker).coordination.inner());
     }
 
-    void mendCoordination(SimBroker broker) {
-        cluster.store().faults().heal(life(broker).coordination.inner());
+    void healCoordination(SimBroker broker) {
+        cluster.store().faults().heal(process(broker).coordination.inner());
     }
 
-    /** What the coordination service tells a broker of changes comes late. */
     void holdWatches(SimBroker broker) {
-        cluster.store().faults().holdDeliveries(life(broker).coordination.inner());
+        cluster.store().faults().holdDeliveries(process(broker).coordination.inner());
     }
 
-    /** The watches of a broker begin anew, with what is there then. */
+    /** Restarts the broker's watches from a snapshot. */
     void interruptWatches(SimBroker broker) {
-        cluster.store().faults().forceResync(life(broker).coordination.inner());
+        cluster.store().faults().forceResync(process(broker).coordination.inner());
     }
 
-    /** What {@link #holdWatches} kept is never told. */
+    /** Drops the events held by {@link #holdWatches}. */
     void loseWatches(SimBroker broker) {
-        cluster.store().faults().loseDeliveries(life(broker).coordination.inner());
+        cluster.store().faults().loseDeliveries(process(broker).coordination.inner());
     }
 
     void releaseWatches(SimBroker broker) {
-        cluster.store().faults().releaseDeliveries(life(broker).coordination.inner());
+        cluster.store().faults().releaseDeliveries(process(broker).coordination.inner());
     }
 
-    /** Something resets the connections of a broker to another one, and refuses new ones in its name, until the end. */
+    /** Resets the connections from one broker to another, and refuses new ones. */
     void refuse(SimBroker from, SimBroker to) {
         cluster.network().refuse(from.machine.host, to.machine.host);
     }
 
-    /** All others are refused in the name of a broker that lives. */
-    void rejectByAll(SimBroker broker) {
+    /** Refuses all other brokers' connections to a live broker. */
+    void refuseFromAll(SimBroker broker) {
         cluster.brokers().stream().filter(other -> other != broker).forEach(other -> refuse(other, broker));
     }
 
-    /** Ends {@link #rejectByAll}. */
-    void acceptByAll(SimBroker broker) {
+    /** Ends {@link #refuseFromAll}. */
+    void acceptFromAll(SimBroker broker) {
         cluster.brokers().forEach(other -> cluster.network().stopRefusing(other.machine.host, broker.machine.host));
     }
 
-    /** Kills controllers until one holds no replica; all are in sync then. */
+    /** Kills controllers until one holds no replica, and waits for a full ISR. */
     SimBroker awaitFreeController() {
         for (int attempt = 0; attempt < 10; attempt++) {
             SimBroker controller = controller();
@@ -318,7 +305,7 @@ final class Scenario implements AutoCloseable {
         throw new IllegalStateException("every controller holds a replica: record=" + record());
     }
 
-    /** Kills brokers until the leader is not the controller too; all are in sync then. */
+    /** Kills brokers until the leader is not the controller, and waits for a full ISR. */
     void leadBesideTheController() {
         for (int i = 0; i < 5 && leader() == controller(); i++) {
             SimBroker both = leader();
@@ -332,22 +319,22 @@ final class Scenario implements AutoCloseable {
         }
     }
 
-    SimBroker.BrokerProcess life(SimBroker broker) {
-        SimBroker.@Nullable BrokerProcess life = broker.life();
-        if (life == null) {
+    SimBroker.BrokerProcess process(SimBroker broker) {
+        SimBroker.@Nullable BrokerProcess process = broker.process();
+        if (process == null) {
             throw new IllegalStateException("broker does not run: broker=" + broker.id);
         }
-        return life;
+        return process;
     }
 
-    /** Starts a broker that was killed, and waits until it is registered anew. */
+    /** Starts a killed broker and waits for its new registration. */
     void restart(SimBroker broker) {
         SeenBroker before = cluster.oracle().lastIncarnation(broker.id);
         long incarnation = before == null ? -1 : before.incarnation();
         start(broker);
         await("a new registration of broker " + broker.id, () -> {
-            SeenBroker life = cluster.oracle().registered().get(broker.id);
-            return life != null && life.incarnation() > incarnation;
+            SeenBroker process = cluster.oracle().registered().get(broker.id);
+            return process != null && process.incarnation() > incarnation;
         });
     }
 
@@ -361,7 +348,6 @@ final class Scenario implements AutoCloseable {
         await("broker " + broker.id + " leads", () -> log(broker).role.equals("LEADER") && leader() == broker);
     }
 
-    /** Waits until somebody else leads; gives who. */
     SimBroker awaitOtherLeader(SimBroker than) {
         await(
                 "another leader than " + than.id,
@@ -375,11 +361,11 @@ final class Scenario implements AutoCloseable {
         await("broker " + broker.id + " in the ISR: " + wanted, () -> isInSync(broker) == wanted);
     }
 
-    /** Mends and starts everything; all must come to rest, with all logs equal and everything read. */
+    /** Heals all faults, waits for convergence and runs the final checks. */
     void end() {
         run.finish(cluster, nemesis);
-        if (run.areRecordsGivenUp()) {
-            throw new SimViolation("L-01", "nobody can lead: " + record());
+        if (run.hadUncleanElection()) {
+            throw new SimViolation("L-01", "no broker can lead: " + record());
         }
     }
 

@@ -6,14 +6,13 @@ import java.util.List;
 import org.agrona.DirectBuffer;
 
 /**
- * A record batch as the oracle reads it, by its own hand: from the public description of message format v2, not by the
- * classes that it judges.
+ * A record batch, parsed from message format v2 independently of the classes under test.
  *
- * @param base first offset
- * @param next offset after the last
- * @param epoch of the leader that appended it
- * @param hash of all its bytes
- * @param ids numbers of its records, in order
+ * @param base the first offset
+ * @param next the offset after the last record
+ * @param epoch the leader epoch
+ * @param hash a hash of all bytes
+ * @param ids the record ids, in order
  */
 record SeenBatch(long base, long next, int epoch, long hash, List<Long> ids) {
     private static final int EPOCH_AT = 12;
@@ -21,7 +20,6 @@ record SeenBatch(long base, long next, int epoch, long hash, List<Long> ids) {
     private static final int COUNT_AT = 57;
     private static final int HEADER_BYTES = 61;
 
-    /** Reads the batch at the beginning of a buffer. */
     static SeenBatch read(DirectBuffer buffer, int size) {
         long base = bigLong(buffer, 0);
         long hash = 0xcbf29ce484222325L;
@@ -63,7 +61,6 @@ record SeenBatch(long base, long next, int epoch, long hash, List<Long> ids) {
         return "[" + base + "," + next + ") epoch=" + epoch + " hash=" + Long.toHexString(hash);
     }
 
-    /** Goes through records. */
     private static final class Cursor {
         private final DirectBuffer buffer;
         private int at;

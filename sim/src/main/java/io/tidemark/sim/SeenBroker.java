@@ -3,12 +3,12 @@ package io.tidemark.sim;
 import java.util.Map;
 
 /**
- * A broker's registration as the oracle reads it.
+ * A broker registration, as parsed by the oracle.
  *
- * @param incarnation number of the life
- * @param intactSince oldest life since which nothing is lost
- * @param storedSince oldest life since which nothing that was forced is lost
- * @param running whether it may take roles
+ * @param incarnation the current incarnation
+ * @param intactSince the oldest incarnation since which no data was lost
+ * @param storedSince the oldest incarnation since which no flushed data was lost
+ * @param running whether the broker may take roles
  */
 record SeenBroker(long incarnation, long intactSince, long storedSince, boolean running) {
     static SeenBroker parse(String json) {
@@ -20,12 +20,12 @@ record SeenBroker(long incarnation, long intactSince, long storedSince, boolean 
                 Json.text(object, "status").equals("RUNNING"));
     }
 
-    /** Since which life nothing is lost that counts in a partition. */
+    /** Returns {@code intactSince} or {@code storedSince}, depending on the partition's durability. */
     long keptSince(SeenRecord record) {
         return record.fsynced() ? storedSince : intactSince;
     }
 
-    /** Whether this is the same life, but about to end. */
+    /** Returns whether this is the same incarnation, now shutting down. */
     boolean isDepartureOf(SeenBroker before) {
         return before.running
                 && equals(new SeenBroker(before.incarnation, before.intactSince, before.storedSince, false));

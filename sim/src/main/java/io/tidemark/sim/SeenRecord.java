@@ -6,20 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state record as the oracle reads it out of the store.
+ * A partition state, as parsed by the oracle.
  *
- * @param assignment ids of the replicas
- * @param leader who leads
- * @param leaderEpoch number of its term
- * @param partitionEpoch number of the record
- * @param isr in-sync members
- * @param elr eligible former members
- * @param minIsr effective minimum
- * @param durability by which rule a copy counts
- * @param controllerEpoch term of the controller that wrote last
- * @param target ids of the replicas that a move wants, empty if none is under way
- * @param lossEpoch the last epoch whose leader may have lacked committed records, -1 if there was none
- * @param lossFrom where its log ended when it began, -1 until it says so
+ * @param minIsr the effective min ISR
+ * @param controllerEpoch the epoch of the last controller that wrote it
+ * @param target the target of a reassignment; empty if none is in progress
+ * @param lossEpoch the epoch of the latest unclean election, or -1
+ * @param lossFrom that leader's log end offset when it started; -1 until it is reported
  */
 record SeenRecord(
         List<Integer> assignment,
@@ -34,7 +27,7 @@ record SeenRecord(
         List<Integer> target,
         int lossEpoch,
         long lossFrom) {
-    /** A broker in one of its lives. */
+    /** One incarnation of a broker. */
     record Member(int broker, long incarnation) {
         @Override
         public String toString() {
@@ -60,7 +53,6 @@ record SeenRecord(
                 object.get("lossFrom") instanceof Long offset ? offset : -1);
     }
 
-    /** Whether all that is committed was forced by every member. */
     boolean fsynced() {
         return durability.equals("FSYNCED");
     }
@@ -73,22 +65,22 @@ record SeenRecord(
         return brokers;
     }
 
-    /** Whether a registered member of ISR or ELR has surely all that is committed. */
+    /** Returns whether a registered ISR or ELR member is known to have all committed records. */
     boolean hasElectable(Map<Integer, SeenBroker> registered) {
         List<Member> members = new ArrayList<>(isr);
         members.addAll(elr);
         return members.stream().anyMatch(member -> {
-            SeenBroker life = registered.get(member.broker());
-            return life != null && member.incarnation() >= life.keptSince(this);
+            SeenBroker process = registered.get(member.broker());
+            return process != null && member.incarnation() >= process.keptSince(this);
         });
     }
 
-    /** Whether its leader may have lacked committed records when its epoch began. */
+    /** Returns whether the leader was elected uncleanly. */
     boolean isLossy() {
         return lossEpoch == leaderEpoch;
     }
 
-    /** Whether nothing changes but the epoch: a replica that has lost something wants to begin anew. */
+    /** Returns whether only the epoch changes, which a replica requests after losing data. */
     boolean isSameInNextEpoch(SeenRecord next) {
         return next.leaderEpoch == leaderEpoch + 1
                 && next.leader.equals(leader)
@@ -100,7 +92,7 @@ record SeenRecord(
                 && next.minIsr == minIsr;
     }
 
-    /** Whether a broker has, or is to have, a replica. */
+    /** Returns whether the broker is a current or target replica. */
     boolean isHolder(int broker) {
         return assignment.contains(broker) || target.contains(broker);
     }
@@ -120,7 +112,7 @@ record SeenRecord(
         return new Member(-1, -1);
     }
 
-    /** Under which incarnation a broker is in a list, -1 if it is not. */
+    /** Returns -1 if the broker is not listed. */
     static long incarnationIn(List<Member> members, int broker) {
         for (Member member : members) {
             if (member.broker() == broker) {

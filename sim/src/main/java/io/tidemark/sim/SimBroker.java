@@ -35,31 +35,30 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** One broker over all its lives: its machine, its disk, and the process that runs now, if one does. */
+/** A simulated broker across restarts: its machine, its disk and its current process, if any. */
 final class SimBroker {
     private static final long MAINTENANCE_PARK_NS = 20_000_000L;
-    /** What a power failure may leave at worst. */
+    /** The power failure image that loses all unflushed data. */
     static final int THE_WORST = -1;
 
     private static final int PORT = 7000;
     private static final Duration SCRUB_INTERVAL = Duration.ofSeconds(10);
     private static final int PART_BYTES_MAX = 3000;
-    /** The file that says to which topic a log belongs. */
     private static final String OWNER = "partition.metadata";
-    /** Files that say nothing that the logs do not. */
+    /** Files that can be rebuilt from the logs. */
     private static final Pattern DERIVED = Pattern.compile(
             ".*\\.(index|timeindex|snapshot)|leader-epoch-checkpoint|re(plication|covery-point)-offset-checkpoint");
 
-    /** What the oracle hears. */
+    /** Receives the broker's events. */
     interface Listener {
-        /** A lane was stepped. */
+        /** Called after each lane step. */
         void onLane(SimBroker broker);
 
-        /** A process has ended in good order: everything that it had is forced. */
+        /** Called after a clean shutdown, which flushes everything. */
         void onStopped(SimBroker broker);
 
-        /** An agent threw: the broker cannot go on until it is started again. */
-        void onGaveUp(SimBroker broker, String what, Throwable thrown);
+        /** Called when an agent throws. The broker then needs a restart. */
+        void onFailed(SimBroker broker, String what, Throwable thrown);
     }
 
     final int id;
@@ -71,14 +70,14 @@ final class SimBroker {
     private FaultyFileSystem disk;
     private Path directory;
     private int powerCycles;
-    private int lives;
+    private int starts;
     private int port = PORT;
     private boolean isDirectoryNew;
-    /** Disks that were replaced by empty ones, each with a storage id of its own. */
+    /** The number of disk replacements. Each disk has its own storage id. */
     private int emptyDisks;
 
     private final Map<Path, Integer> copies = new HashMap<>();
-    private @Nullable BrokerProcess life;
+    private @Nullable BrokerProcess process;
 
     SimBroker(SimCluster cluster, int id, Listener listener) {
         this.cluster = cluster;
@@ -92,7 +91,6 @@ final class SimBroker {
         cluster.network().add(machine);
     }
 
-    /** The machine's files behind a faulty file system that knows nothing of what was. */
     private FaultyFileSystem newDisk(String bootId) {
         FaultyFileSystem next = new FaultyFileSystem(files);
         next.reboot(bootId);
@@ -102,7 +100,7 @@ final class SimBroker {
         return next;
     }
 
-    /** One process. */
+    /** One run of the broker's process. */
     final class BrokerProcess extends SimProcess {
         final SimCoordination coordination;
         final BrokerAgents broker;
@@ -115,7 +113,7 @@ final class SimBroker {
         private boolean isClosing;
 
         private BrokerProcess(BrokerConfig config, LocalStore store) {
-            super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++lives);
+            super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++starts);
             if (isOfLaterVersion) {
                 cluster.oracle().sometimes().reached("broker of a later version");
             }
@@ -172,31 +170,29 @@ final class SimBroker {
             return cluster.oracle();
         }
 
-        /** The files and folders of the disk's calls that failed since this was asked last. */
+        /** Returns the paths of the disk calls that failed since the last call. */
         List<Path> newFailures() {
             List<Path> failed = disk.failedFiles(failuresSeen);
             failuresSeen += failed.size();
             return failed;
         }
 
-        /** The threads of all lanes stand still for a while; the others go on. */
         void stallLanes(long forNs) {
             laneAgents.forEach(lane -> lane.stall(forNs));
         }
 
-        /** The threads that force the logs stand still for a while, as on a disk that does not answer. */
         void stallForces(long forNs) {
             syncAgents.forEach(sync -> sync.stall(forNs));
         }
 
-        /** A lane ends, and nobody is told. */
+        /** Ends a lane without notifying the conductor. */
         void endLane(int number) {
             laneAgents.stream()
                     .filter(lane -> lane.agent == broker.lanes().get(number))
                     .forEach(SimAgent::stop);
         }
 
-        /** A stage of a lane throws at its next event. */
+        /** Makes a stage of the lane throw on its next event. */
         void failLane(int number) {
             PartitionId nowhere = new PartitionId(new UUID(0, 0), 0);
             LaneAgent lane = broker.lanes().get(number);
@@ -205,7 +201,7 @@ final class SimBroker {
             });
         }
 
-        /** The conductor's thread stands still for a while; the others go on, and so does the session. */
+        /** The other agents keep running, and the session stays alive. */
         void stallConductor(long forNs) {
             if (conductorAgent != null) {
                 conductorAgent.stall(forNs);
@@ -221,7 +217,7 @@ final class SimBroker {
 
         @Override
         boolean isDead() {
-            // After a crash inside a call of the disk nothing of the same step gets out.
+            // After a crash in a disk call, the rest of the step has no external effect.
             return super.isDead() || disk.hasCrashed();
         }
 
@@ -230,12 +226,12 @@ final class SimBroker {
             world.trace().mix(world.scheduler().nowNs());
             world.trace().mix(id * 1000L + work);
             if (disk.hasCrashed()) {
-                // The process died inside this step: what it did after the crash reached nobody.
+                // The process died during this step.
                 cluster.crashed(SimBroker.this);
                 return;
             }
             if (laneAgents.contains(agent) || work > 0) {
-                disk.spare(() -> listener.onLane(SimBroker.this));
+                disk.withoutFaults(() -> listener.onLane(SimBroker.this));
             }
         }
 
@@ -251,7 +247,7 @@ final class SimBroker {
             } else {
                 broker.conductor().threadFailed("the maintenance thread has failed", thrown);
             }
-            listener.onGaveUp(SimBroker.this, agent.agent.roleName() + " threw", thrown);
+            listener.onFailed(SimBroker.this, agent.agent.roleName() + " threw", thrown);
         }
 
         private void stopAgents() {
@@ -270,32 +266,32 @@ final class SimBroker {
     }
 
     boolean isRunning() {
-        return life != null;
+        return process != null;
     }
 
     boolean isClosing() {
-        BrokerProcess running = life;
+        BrokerProcess running = process;
         return running != null && running.isClosing;
     }
 
     @Nullable
-    BrokerProcess life() {
-        return life;
+    BrokerProcess process() {
+        return process;
     }
 
     FaultyFileSystem disk() {
         return disk;
     }
 
-    /** Somebody starts another broker on this one's disk; it has to refuse, and to change nothing (D-13). */
+    /** Starts another broker id on this disk, which must fail without changing anything (D-13). */
     void rejectAs(int otherId) {
         try {
             new BrokerProcess(config(otherId), cluster.store());
         } catch (BrokerStartException rejected) {
-            cluster.world().trace().line("broker " + otherId + " refused: " + rejected.getMessage());
+            cluster.world().trace().line("broker " + otherId + " rejected: " + rejected.getMessage());
             return;
         }
-        throw new SimViolation("D-13", "broker " + otherId + " has opened the folder of broker " + id);
+        throw new SimViolation("D-13", "broker " + otherId + " has opened the directory of broker " + id);
     }
 
     private BrokerConfig config(int brokerId) {
@@ -307,7 +303,7 @@ final class SimBroker {
                 .host(machine.host)
                 .port(port)
                 .replicaLagMaxRecords(knobs.lagRecords() == 0 ? Long.MAX_VALUE : knobs.lagRecords())
-                .lanes(1 + (id + lives) % knobs.lanes())
+                .lanes(1 + (id + starts) % knobs.lanes())
                 .sessionTtl(knobs.sessionTtl())
                 .replicaLagMax(knobs.replicaLagMax())
                 .minIsr(knobs.minIsr())
@@ -320,13 +316,13 @@ final class SimBroker {
                 .build();
     }
 
-    /** Starts a process on this machine's disk. False if it refuses to start. */
+    /** Returns false if the broker fails to start. */
     boolean start() {
         machine.powered = true;
         isDirectoryNew = false;
         try {
             BrokerProcess started = new BrokerProcess(config(id), cluster.store());
-            life = started;
+            process = started;
             started.start();
             cluster.hosts().onStarted(this);
             return true;
@@ -338,9 +334,9 @@ final class SimBroker {
         }
     }
 
-    /** The process ends at this moment; the page cache stays. */
+    /** Kills the process. The page cache survives. */
     void kill() {
-        BrokerProcess killed = life;
+        BrokerProcess killed = process;
         if (killed == null) {
             return;
         }
@@ -351,35 +347,30 @@ final class SimBroker {
     private void end(BrokerProcess killed) {
         killed.die();
         cluster.hosts().onStopped(this);
-        life = null;
+        process = null;
         cluster.store().faults().partition(killed.coordination.inner());
         killed.broker.store().abandon();
     }
 
-    /** Whether a call of its disk was made to fail in this life. */
+    /** Covers the current process only. */
     boolean hasDiskFailed() {
-        BrokerProcess running = life;
+        BrokerProcess running = process;
         return running != null && disk.failures() > running.failuresBefore;
     }
 
-    /** Makes a disk that crashed usable for the next process. */
+    /** Makes a crashed disk usable by the next process. */
     void diskAfterCrash() {
         disk.crashAt(Long.MAX_VALUE / 2);
     }
 
-    /** Power fails: the process ends, and all that was not forced is lost. */
     void powerFail() {
         powerFail(THE_WORST);
     }
 
-    /**
-     * Power fails: the process ends, and of what was not forced some is lost.
-     *
-     * @param image chooses what, or {@link #THE_WORST} for everything
-     */
+    /** The image is the seed that selects which unflushed data survives, or {@link #THE_WORST}. */
     void powerFail(int image) {
         machine.powered = false;
-        BrokerProcess killed = life;
+        BrokerProcess killed = process;
         if (killed != null) {
             end(killed);
             cluster.network().processDied(killed);
@@ -394,14 +385,14 @@ final class SimBroker {
             disk = newDisk("boot-" + powerCycles);
             SimDisk.settle(disk, next);
         } catch (IOException failed) {
-            throw new IllegalStateException("the image of the disk cannot be written: folder=" + next, failed);
+            throw new IllegalStateException("the image of the disk cannot be written: directory=" + next, failed);
         }
         directory = next;
     }
 
-    /** Somebody replaces the disk by an empty one, of a machine that did not stop; the process must be dead. */
+    /** Replaces the disk with an empty one, without a reboot. The process must be dead. */
     void wipe() {
-        if (life != null) {
+        if (process != null) {
             throw new IllegalStateException("a disk is replaced while its process runs: broker=" + id);
         }
         directory = home.resolve("power-" + ++powerCycles);
@@ -410,12 +401,11 @@ final class SimBroker {
         disk = newDisk("boot-" + powerCycles);
     }
 
-    /** Whether no process has used its folder yet, or none since the disk was replaced. */
     boolean isDirectoryNew() {
         return isDirectoryNew;
     }
 
-    /** From its next start on the broker listens elsewhere. */
+    /** Takes effect at the next start. */
     void changeAddress() {
         port++;
     }
@@ -424,36 +414,32 @@ final class SimBroker {
         return port;
     }
 
-    /** Where it listens, or will. */
     String address() {
         return machine.host + ":" + port;
     }
 
-    /**
-     * Damages files that the logs can replace: some are deleted, some emptied, in some a bit changes. The process must
-     * be dead. Gives how many.
-     */
-    int damageFiles(SplittableRandom random) {
+    /** Deletes, empties or corrupts derived files, and returns their number. The process must be dead. */
+    int corruptFiles(SplittableRandom random) {
         int[] count = new int[1];
-        disk.spare(() -> {
+        disk.withoutFaults(() -> {
             try {
                 for (Path entry : disk.list(directory)) {
                     for (Path file : disk.isDirectory(entry) ? disk.list(entry) : List.of(entry)) {
                         String name = String.valueOf(file.getFileName());
                         if (DERIVED.matcher(name).matches() && random.nextInt(4) == 0) {
-                            corruption(file, name.endsWith("offset-checkpoint") ? 0 : random.nextInt(3), random);
+                            corrupt(file, name.endsWith("offset-checkpoint") ? 0 : random.nextInt(3), random);
                             count[0]++;
                         }
                     }
                 }
             } catch (IOException failed) {
-                throw new IllegalStateException("files cannot be damaged: folder=" + directory, failed);
+                throw new IllegalStateException("files cannot be corrupted: directory=" + directory, failed);
             }
         });
         return count[0];
     }
 
-    private void corruption(Path path, int how, SplittableRandom random) throws IOException {
+    private void corrupt(Path path, int how, SplittableRandom random) throws IOException {
         if (how == 0) {
             disk.delete(path);
             return;
@@ -471,37 +457,36 @@ final class SimBroker {
         }
     }
 
-    /** Copies what is durable of the folder; gives where to. */
+    /** Copies the durable contents of the data directory, and returns the copy. */
     Path backUp() {
         Path copy = home.resolve("backup-" + ++powerCycles);
         try {
             disk.writeDurableImage(directory, copy);
         } catch (IOException failed) {
-            throw new IllegalStateException("the folder cannot be copied: folder=" + directory, failed);
+            throw new IllegalStateException("the directory cannot be copied: directory=" + directory, failed);
         }
         copies.put(copy, emptyDisks);
         return copy;
     }
 
-    /** Somebody brings an older copy of the folder back while the machine runs on; the process must be dead. */
+    /** Restores a copy of the data directory, without a reboot. The process must be dead. */
     void restore(Path copy) {
-        if (life != null) {
-            throw new IllegalStateException("a folder is replaced while its process runs: broker=" + id);
+        if (process != null) {
+            throw new IllegalStateException("a directory is replaced while its process runs: broker=" + id);
         }
         disk = newDisk(disk.bootId());
         try {
             SimDisk.settle(disk, copy);
         } catch (IOException failed) {
-            throw new IllegalStateException("the copy cannot be used: folder=" + copy, failed);
+            throw new IllegalStateException("the copy cannot be used: directory=" + copy, failed);
         }
-        // A copy from before the disk was replaced has another storage id than the one that is registered.
+        // A copy of an earlier disk has a different storage id from the registered one.
         isDirectoryNew |= copies.getOrDefault(copy, emptyDisks) != emptyDisks;
         directory = copy;
     }
 
-    /** Begins to leave in good order. */
     void beginClose(Runnable then) {
-        BrokerProcess closing = life;
+        BrokerProcess closing = process;
         if (closing == null || closing.isClosing) {
             return;
         }
@@ -509,7 +494,7 @@ final class SimBroker {
         cluster.hosts().onStopped(this);
         closing.broker.conductor().resign().whenComplete((done, failure) -> closing.run(0, () -> finishClose(closing)));
         cluster.world().scheduler().after(10_000_000_000L, () -> {
-            if (life == closing) {
+            if (process == closing) {
                 finishClose(closing);
             }
         });
@@ -519,7 +504,7 @@ final class SimBroker {
     private Runnable afterClose = () -> {};
 
     private void finishClose(BrokerProcess closing) {
-        if (life != closing) {
+        if (process != closing) {
             return;
         }
         closing.stopAgents();
@@ -534,14 +519,13 @@ final class SimBroker {
         }
         closing.coordination.close();
         closing.die();
-        life = null;
+        process = null;
         cluster.network().processDied(closing);
         afterClose.run();
     }
 
-    /** The replicas of the process that runs. */
     List<LaneView.ReplicaView> replicas() {
-        BrokerProcess running = life;
+        BrokerProcess running = process;
         return running == null
                 ? List.of()
                 : running.broker.lanes().stream()
@@ -549,9 +533,8 @@ final class SimBroker {
                         .toList();
     }
 
-    /** The replicas of one topic of the process that runs. */
     List<LaneView.ReplicaView> replicas(@Nullable UUID topicId) {
-        BrokerProcess running = life;
+        BrokerProcess running = process;
         List<LaneView.ReplicaView> some = new ArrayList<>();
         if (running != null && topicId != null) {
             for (LaneAgent lane : running.broker.lanes()) {
@@ -561,10 +544,10 @@ final class SimBroker {
         return some;
     }
 
-    /** Up to where the disk says that each log is durable, by the log's name. Whoever asks meets no fault. */
+    /** Reads the checkpointed recovery points by log name, bypassing injected faults. */
     Map<String, Long> recoveryPoints() {
         Map<String, Long> points = new TreeMap<>();
-        // Version and count, a line for each log, and a checksum.
+        // The file has a version, a count, one line per log and a checksum.
         textOf(directory.resolve("tidemark.recovery-points"))
                 .lines()
                 .map(line -> line.split(" ", -1))
@@ -573,43 +556,43 @@ final class SimBroker {
         return points;
     }
 
-    /** How many mappings of its disk the dead processes have left. */
+    /** Returns the number of mappings that dead processes have leaked. */
     int mappingsLeft() {
         return files.mappings();
     }
 
-    /** One bit of a stored batch of the loaded topic changes, as by a bad disk; mappings show it too. */
-    void damageBatch(int partition, long offset) {
-        StoredBatches.corruption(files, logDirectory(partition), offset);
+    /** Flips a bit in a stored batch of the topic under load. The change is visible through mappings. */
+    void corruptBatch(int partition, long offset) {
+        StoredBatches.corrupt(files, logDirectory(partition), offset);
     }
 
-    /** Somebody deletes the folder of a log of the loaded topic; the process must be dead. */
+    /** The process must be dead. */
     void deleteLog(int partition) {
         Path log = logDirectory(partition);
-        disk.spare(() -> {
+        disk.withoutFaults(() -> {
             try {
                 for (Path file : disk.list(log)) {
                     disk.delete(file);
                 }
                 disk.delete(log);
             } catch (IOException failed) {
-                throw new IllegalStateException("a log cannot be deleted: folder=" + log, failed);
+                throw new IllegalStateException("a log cannot be deleted: directory=" + log, failed);
             }
         });
     }
 
-    /** The first offset of a closed segment of the loaded topic, -1 if there is none. */
+    /** Returns the base offset of a sealed segment, or -1. */
     long closedOffset(int partition, int number) {
         List<Long> bases = StoredBatches.bases(files, logDirectory(partition));
         return bases.size() < 2 ? -1 : bases.get(number % (bases.size() - 1));
     }
 
-    /** What its disk holds now, forced or not, for those who look on. */
+    /** Returns the current files, including unflushed data. */
     FileSystem files() {
         return files;
     }
 
-    /** What a power failure would leave at worst of a range of a log of the loaded topic. */
+    /** Returns the batches in a range that would survive any power failure. */
     List<SeenBatch> durable(int partition, long from, long to) {
         Path image = home.resolve("image");
         try {
@@ -620,18 +603,17 @@ final class SimBroker {
             }
             return found;
         } catch (IOException failed) {
-            throw new IllegalStateException("what is durable cannot be read: folder=" + image, failed);
+            throw new IllegalStateException("what is durable cannot be read: directory=" + image, failed);
         }
     }
 
-    /** Where a log of the loaded topic stands, if there is one. */
     Path logDirectory(int partition) {
         return directory.resolve(SimClient.TOPIC + "-" + partition);
     }
 
-    /** What a log's folder says of the topic that it belongs to. */
+    /** Returns the contents of the log's topic id file. */
     String ownerOf(String log) {
-        // The end of a last line may be missing where a write failed.
+        // A failed write may have left out the final newline.
         return textOf(directory.resolve(log).resolve(OWNER)).strip();
     }
 
@@ -648,7 +630,7 @@ final class SimBroker {
         }
     }
 
-    /** The logs that its disk has; a folder that does not say whose it is was not made to its end. */
+    /** Lists the logs on disk, except incomplete directories without a topic id. */
     List<String> logs() {
         if (!files.exists(directory)) {
             return List.of();
@@ -659,25 +641,25 @@ final class SimBroker {
                     .map(path -> path.getFileName().toString())
                     .toList();
         } catch (IOException failed) {
-            throw new IllegalStateException("the folder cannot be listed: folder=" + directory, failed);
+            throw new IllegalStateException("the directory cannot be listed: directory=" + directory, failed);
         }
     }
 
-    /** Whether a log needs a file or folder of the disk: its own, the data folder, or what all logs share there. */
+    /** A log needs its own files, the data directory and the files shared by all logs. */
     boolean isNeededBy(Log log, Path file) {
         Path inside = directory.relativize(file);
         return inside.getName(0).toString().equalsIgnoreCase(log.partition().toString())
                 || (inside.getNameCount() == 1 && (file.equals(directory) || !files.isDirectory(file)));
     }
 
-    /** How many logs of a topic its disk has, also of an earlier topic of the name and half deleted ones. */
+    /** Includes logs of earlier topics with this name, and partly deleted logs. */
     long logsOf(String topic) {
         return logs().stream().filter(name -> name.startsWith(topic + "-")).count();
     }
 
-    /** Whether the broker gave up for good: its lane failed, or its conductor did. */
-    boolean hasGivenUp() {
-        BrokerProcess running = life;
+    /** Returns whether a lane or the conductor has failed permanently. */
+    boolean hasFailed() {
+        BrokerProcess running = process;
         return running != null
                 && (running.broker.lanes().stream().anyMatch(lane -> LaneView.fenceCause(lane) != null)
                         || running.broker.conductor().isFailed());

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 final class SimClient extends SimProcess {
     static final String TOPIC = "t";
     private static final int PENDING_MAX = 300;
-    /** Time between two polls of a consumer. */
+    /** The consumer's poll interval. */
     private static final long READ_NS = 20_000_000L;
 
     private static final long SLOW_READ_NS = 1_500_000_000L;
     private static final int ACKS_ENOUGH = 550;
 
-    /** What the oracle hears. */
+    /** Receives the client's acknowledgements and reads. */
     interface Listener {
         void onAcknowledged(History.Sent record);
 
@@ -54,8 +54,8 @@ final class SimClient extends SimProcess {
     private final List<OneProducer> producers = new ArrayList<>();
     private final Map<Integer, Long> positions = new HashMap<>();
     private final Map<Integer, Integer> leaderEpochs = new HashMap<>();
-    /** By partition the first offset that was read and is lost, as long as the consumer was not told. */
-    private final Map<Integer, Long> untold = new HashMap<>();
+    /** By partition, the first lost offset that the consumer has read but not yet been notified of. */
+    private final Map<Integer, Long> unreportedLosses = new HashMap<>();
 
     private long slowUntilNs;
     private @Nullable Consumer consumer;
@@ -63,7 +63,6 @@ final class SimClient extends SimProcess {
     private boolean sends = true;
     private final long sendPauseNs;
 
-    /** A producer with what it promises. */
     private record OneProducer(int number, Producer producer, boolean waitsForAll, boolean idempotent) {}
 
     SimClient(
@@ -94,7 +93,7 @@ final class SimClient extends SimProcess {
         followTopic();
     }
 
-    /** Opens producers and a consumer as soon as the topic is known, and sends. */
+    /** Starts producing and consuming as soon as the topic is known. */
     void work() {
         if (!knowsTopic()) {
             run(50_000_000L, this::work);
@@ -112,19 +111,18 @@ final class SimClient extends SimProcess {
         sendLater();
     }
 
-    /** Opens a producer that waits for all, one that waits for the leader, and a consumer; sends nothing by itself. */
+    /** Opens an acks ALL producer, an acks LEADER producer and a consumer, without sending. */
     void open() {
         addProducer(cluster.nextProducer(), Acks.ALL, true);
         addProducer(cluster.nextProducer(), Acks.LEADER, false);
         startReading();
     }
 
-    /** Sends one record with a producer that {@link #open} made. */
     History.Sent send(boolean waitsForAll) {
         return send(producers.get(waitsForAll ? 0 : 1), 0);
     }
 
-    /** Sends one record to a partition, with the first of its producers, which waits for all. */
+    /** Sends one record with acks ALL. */
     History.Sent sendTo(int partition) {
         return send(producers.get(0), partition);
     }
@@ -133,7 +131,7 @@ final class SimClient extends SimProcess {
         return consumer != null;
     }
 
-    /** The process is killed: nobody will ever know what became of what it sent. */
+    /** Kills the process. The outcomes of its pending sends stay unknown. */
     void kill() {
         die();
         cluster.network().processDied(this);
@@ -146,7 +144,6 @@ final class SimClient extends SimProcess {
         agent.stop();
     }
 
-    /** As somebody does who waits for a topic to be made. */
     private void followTopic() {
         if (!knowsTopic()) {
             client.follow(TOPIC);
@@ -162,7 +159,7 @@ final class SimClient extends SimProcess {
         return client.partitions(TOPIC) != null;
     }
 
-    /** Opens a producer; its number is unique in the cluster. */
+    /** The number must be unique in the cluster. */
     private void addProducer(int number, Acks acks, boolean idempotent) {
         Knobs knobs = world.knobs();
         Producer producer = client.producer(ProducerConfig.builder()
@@ -177,7 +174,6 @@ final class SimClient extends SimProcess {
         producers.add(new OneProducer(number, producer, acks == Acks.ALL, idempotent && acks == Acks.ALL));
     }
 
-    /** Reads all partitions from their beginning on. */
     private void startReading() {
         Consumer opened = client.consumer(ConsumerConfig.builder().build());
         opened.assign(TOPIC);
@@ -186,7 +182,6 @@ final class SimClient extends SimProcess {
         readLater();
     }
 
-    /** Reads only now and then for a while. */
     void readSlowly(long forNs) {
         slowUntilNs = world.scheduler().nowNs() + forNs;
     }
@@ -209,18 +204,18 @@ final class SimClient extends SimProcess {
                 onRecord(record);
             }
         } catch (RecordsLostException lost) {
-            onTold(lost);
+            onLossReported(lost);
         } catch (OffsetOutOfRangeException outOfRange) {
-            throw new SimViolation("I-11", "a consumer lost its place: " + outOfRange.getMessage(), outOfRange);
+            throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
         } catch (TidemarkException failure) {
-            // It is told of rotten bytes, and gets good ones later.
+            // Bit rot is reported to the consumer until the replica is repaired.
             if (failure.reason() != ErrorCode.CORRUPT_BATCH || !cluster.oracle().hasRot()) {
                 throw new SimViolation("I-11", "a consumer failed: " + failure.getMessage(), failure);
             }
         }
     }
 
-    /** What a client is told of leaders never goes back, and is never ahead of what is stored (C-07). */
+    /** Checks that the client's leader epochs never decrease or exceed the stored ones (C-07). */
     private void checkView() {
         List<PartitionDescription> known = client.partitions(TOPIC);
         for (PartitionDescription partition : known == null ? List.<PartitionDescription>of() : known) {
@@ -230,13 +225,13 @@ final class SimClient extends SimProcess {
             if (wentBack || record == null || partition.leaderEpoch() > record.leaderEpoch()) {
                 throw new SimViolation(
                         "C-07",
-                        name + " was told leaderEpoch=" + partition.leaderEpoch() + " after " + before + ": partition="
+                        name + " received leaderEpoch=" + partition.leaderEpoch() + " after " + before + ": partition="
                                 + partition.partition() + ", record=" + record);
             }
         }
     }
 
-    /** Goes on reading somewhere before; false if it has read nothing. Where records may be lost this is left out. */
+    /** Seeks to an earlier offset. Returns false if nothing was read, or if the run is lossy. */
     boolean seekBack(int partition, long chance) {
         Consumer current = consumer;
         long position = positionOf(partition);
@@ -249,20 +244,19 @@ final class SimClient extends SimProcess {
         return true;
     }
 
-    /** What was committed from an offset on is lost: who has read of it must be told before it reads on (I-17). */
+    /** A consumer that has read lost records must be notified before it continues (I-17). */
     void onLost(int partition, long fromOffset) {
         if (positionOf(partition) > fromOffset) {
-            untold.merge(partition, fromOffset, Math::min);
+            unreportedLosses.merge(partition, fromOffset, Math::min);
         }
     }
 
-    private void onTold(RecordsLostException lost) {
-        Long from = untold.remove(lost.partition());
+    private void onLossReported(RecordsLostException lost) {
+        Long from = unreportedLosses.remove(lost.partition());
         if (from == null || lost.fromOffset() > from) {
-            throw new SimViolation(
-                    "I-17", name + " was told of a loss that is not the one there was: lost from " + from, lost);
+            throw new SimViolation("I-17", name + " was notified of the wrong loss: lost from " + from, lost);
         }
-        cluster.oracle().sometimes().reached("consumer told of lost records");
+        cluster.oracle().sometimes().reached("consumer notified of lost records");
         positions.put(lost.partition(), lost.fromOffset());
         Consumer current = consumer;
         if (current != null) {
@@ -288,11 +282,11 @@ final class SimClient extends SimProcess {
         PartitionModel model = cluster.oracle().model(partition);
         if (model.idAt(offset) == id) {
             history.onRead(partition, offset, id);
-            if (untold.containsKey(partition) && offset >= untold.get(partition)) {
+            if (unreportedLosses.containsKey(partition) && offset >= unreportedLosses.get(partition)) {
                 throw new SimViolation(
                         "I-17",
-                        name + " read on at " + offset + " and was not told that it had read lost records from "
-                                + untold.get(partition) + " on: partition=" + partition);
+                        name + " read on at " + offset + " and was not notified that it had read lost records from "
+                                + unreportedLosses.get(partition) + " on: partition=" + partition);
             }
         }
         world.trace().mix(offset * 31 + id);
@@ -308,7 +302,7 @@ final class SimClient extends SimProcess {
 
     private void sendLater() {
         if (sends) {
-            // Enough is enough: later sends keep things moving, and a run short.
+            // Slow down after enough acknowledgements, to keep the run short.
             int calm = history.acks() > ACKS_ENOUGH ? 40 : 1;
             run(world.random().nextLong(2 * sendPauseNs * calm) + 1, () -> {
                 if (sends) {
@@ -339,7 +333,7 @@ final class SimClient extends SimProcess {
                     History.key(record.id),
                     value,
                     (position, failure) -> onOutcome(record, position, failure));
-            // PL-04: the caller's array is its own again; what it writes there now reaches no log.
+            // PL-04: the caller may reuse its array after send returns.
             Arrays.fill(value, (byte) -1);
         } catch (BackPressureException full) {
             pending.remove(record);
@@ -360,7 +354,7 @@ final class SimClient extends SimProcess {
             try {
                 listener.onAcknowledged(record);
             } catch (SimViolation violation) {
-                // A client goes on after a callback that throws, as it must.
+                // The client survives exceptions from callbacks, so report the violation separately.
                 cluster.oracle().failLater(violation);
             }
         } else {
@@ -371,13 +365,13 @@ final class SimClient extends SimProcess {
                     || failure instanceof DeliveryTimeoutException) {
                 cluster.oracle()
                         .sometimes()
-                        .reached(isRejected ? "record refused for want of replicas" : "outcome unknown to a producer");
+                        .reached(isRejected ? "record rejected below min ISR" : "outcome unknown to a producer");
             }
             world.trace().mix(String.valueOf(failure.getMessage()));
         }
     }
 
-    /** Whether a failure says that the record is not stored and never will be. */
+    /** Returns whether the failure guarantees that the record will never be stored. */
     private static boolean isRejection(Throwable failure) {
         return failure instanceof TidemarkException known && !known.outcomeUnknown();
     }

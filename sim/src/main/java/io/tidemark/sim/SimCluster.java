@@ -8,16 +8,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Whole brokers and clients in one thread: their production classes, stepped one agent at a time in an order that the
- * seed gives, over simulated time, network, disks and coordination.
+ * Runs production brokers and clients on one thread, with simulated time, network, disks and coordination. The seed
+ * determines the order in which their agents are stepped.
  */
 final class SimCluster implements AutoCloseable {
     private static final long STORE_TICK_NS = 20_000_000L;
-    /** Says in the thread's logging context that nothing is to be logged; see logback-test.xml. */
+    /** The MDC key on which the logback configurations suppress output. */
     private static final String SIMULATED = "simulated";
 
     static {
-        // What a thread says before logging has begun is forgotten, and runs begin in several threads at once.
+        // MDC values set while SLF4J initializes are lost, and runs start on several threads at once.
         LoggerFactory.getILoggerFactory();
     }
 
@@ -29,15 +29,15 @@ final class SimCluster implements AutoCloseable {
     private final EmbeddedHosts hosts = new EmbeddedHosts(this);
     private final History history = new History();
     private final Oracle oracle;
-    private Runnable judge = () -> {};
+    private Runnable stepCheck = () -> {};
     private int producers;
     private int clientNumber;
 
-    SimCluster(long seed, Knobs knobs, boolean prints) {
-        if (!prints) {
+    SimCluster(long seed, Knobs knobs, boolean traces) {
+        if (!traces) {
             MDC.put(SIMULATED, "true");
         }
-        world = new SimWorld(seed, knobs, prints);
+        world = new SimWorld(seed, knobs, traces);
         network = new SimNetwork(world);
         store = LocalStore.create(world.scheduler()::nowNs);
         oracle = new Oracle(this);
@@ -103,7 +103,7 @@ final class SimCluster implements AutoCloseable {
         return ++producers;
     }
 
-    /** Kills a client; another one begins in its place, on a machine of its own. */
+    /** Kills a client and starts another on a new machine. */
     void replaceClient(int index) {
         SimClient killed = clients.get(index);
         killed.kill();
@@ -130,11 +130,11 @@ final class SimCluster implements AutoCloseable {
         return new SimClient(this, machine, machine.host, bootstrap.toString(), network::factory);
     }
 
-    /** A broker's disk crashed inside a step: its process is gone. */
+    /** Called when a broker crashes in a disk call. */
     void crashed(SimBroker broker) {
-        world.trace().line("broker " + broker.id + " crashed at a call of its disk");
-        // The dead process reads nothing more, but what it has written is looked at.
-        broker.disk().spare(() -> {
+        world.trace().line("broker " + broker.id + " crashed in a disk call");
+        // Inspect what the process wrote before it died.
+        broker.disk().withoutFaults(() -> {
             oracle.onLane(broker);
             oracle.onCrash(broker);
         });
@@ -143,15 +143,14 @@ final class SimCluster implements AutoCloseable {
         oracle.onDied(broker);
     }
 
-    /** Has a test look at everything after each single step, as the oracle does. */
     void checkEachStepBy(Runnable newCheck) {
-        judge = newCheck;
+        stepCheck = newCheck;
     }
 
-    /** To be called after each step: throws what was found in it. */
+    /** Throws any violation found in the last step. */
     void afterStep() {
         oracle.afterStep();
-        judge.run();
+        stepCheck.run();
     }
 
     void runFor(long ns) {
@@ -164,12 +163,12 @@ final class SimCluster implements AutoCloseable {
         }
     }
 
-    /** Lets things happen until something is true; false if that did not come in time. */
+    /** Runs until the condition holds; returns false on timeout. */
     boolean await(long boundNs, BooleanSupplier condition) {
         long untilNs = world.scheduler().nowNs() + boundNs;
         int left = 0;
         while (true) {
-            // Conditions look at everything, so that not every step asks.
+            // Conditions are expensive, so most steps skip them.
             if (left-- <= 0) {
                 if (condition.getAsBoolean()) {
                     return true;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SimConnection implements Connection {
     private static final int HIGH_WATER = 2 * 1024 * 1024;
     private static final int LOW_WATER = 512 * 1024;
-    /** Places in a batch. */
+    /** Field positions in a batch. */
     private static final int LENGTH_AT = 8;
 
     private static final int LENGTH_END = 12;
@@ -37,7 +37,6 @@ final class SimConnection implements Connection {
         CLOSED
     }
 
-    /** A piece of the stream on its way to the other end. */
     private static final class Piece {
         private final Kind kind;
         private final byte[] bytes;
@@ -61,9 +60,8 @@ final class SimConnection implements Connection {
     private final long id;
     private final String remoteAddress;
     private final ByteArrayOutputStream unflushed = new ByteArrayOutputStream();
-    /** From here to the peer. */
     private final ArrayDeque<Piece> onTheWay = new ArrayDeque<>();
-    /** From the peer, not handed over yet. */
+    /** Received, but not yet delivered to the handler. */
     private final ArrayDeque<byte[]> unread = new ArrayDeque<>();
 
     private final FrameCutter cutter;
@@ -72,11 +70,11 @@ final class SimConnection implements Connection {
     private State state = State.CONNECTING;
     private boolean reading = true;
     private boolean readPosted;
-    private boolean endCame;
+    private boolean endReceived;
     private boolean closedByUs;
     private boolean ownerDead;
     private boolean wasUnwritable;
-    private boolean closeTold;
+    private boolean closeNotified;
     private @Nullable Throwable cause;
     private int bytesOnTheWay;
     private long lastArrivalNs;
@@ -135,8 +133,6 @@ final class SimConnection implements Connection {
         return known;
     }
 
-    // Opening.
-
     void accept(ConnectionHandler accepted) {
         handler = accepted;
         if (state == State.CONNECTING) {
@@ -150,14 +146,12 @@ final class SimConnection implements Connection {
     }
 
     void failConnecting(Throwable why) {
-        if (state == State.CONNECTING && !closeTold) {
+        if (state == State.CONNECTING && !closeNotified) {
             cause = why;
             send(Kind.RESET, new byte[0]);
             endSoon();
         }
     }
-
-    // What the owner does.
 
     @Override
     public long id() {
@@ -243,8 +237,8 @@ final class SimConnection implements Connection {
     }
 
     /**
-     * Batches have a checksum of their own, so that what it covers may be damaged on the way. Offset, length and epoch
-     * lie outside of it; they and the messages' headers rest on the checksums of TCP and TLS.
+     * Corrupts only bytes that the batch checksum covers. The offset, length, epoch and message headers rely on the
+     * transport's checksums.
      */
     private void putBatches(DirectBuffer source, int index, int length) {
         byte[] copy = copy(source, index, length);
@@ -293,7 +287,7 @@ final class SimConnection implements Connection {
     public void setReading(boolean on) {
         transport.checkOwner();
         reading = on;
-        if (on && (!unread.isEmpty() || endCame || cutter.hasKept())) {
+        if (on && (!unread.isEmpty() || endReceived || cutter.hasKept())) {
             postRead();
         }
     }
@@ -310,7 +304,7 @@ final class SimConnection implements Connection {
         transport.ended(this);
         transport = (SimTransport) target;
         transport.opened(this);
-        // Nobody is told anything until the new owner has it.
+        // No events are delivered until the new owner takes over.
         handler = null;
         reading = false;
         if (transport.isClosed()) {
@@ -345,10 +339,8 @@ final class SimConnection implements Connection {
         if (!process().isDead()) {
             send(last, new byte[0]);
         }
-        tellClosed();
+        notifyClosed();
     }
-
-    // The stream.
 
     private void send(Kind kind, byte[] bytes) {
         SimConnection other = peer;
@@ -363,12 +355,12 @@ final class SimConnection implements Connection {
             lastArrivalNs = arrivesNs;
             scheduler().at(arrivesNs, this::arrive);
         } else {
-            // It comes together with the piece before it, which was held up.
+            // This piece arrives together with its delayed predecessor.
             scheduler().passOver();
         }
     }
 
-    /** What is due arrives, unless the path is cut. */
+    /** Delivers the pieces that are due, unless the path is partitioned. */
     private void arrive() {
         SimConnection other = peer;
         if (other == null) {
@@ -383,16 +375,16 @@ final class SimConnection implements Connection {
         }
     }
 
-    /** The peer's buffers take more when it has read. */
+    /** Flow control: reading frees buffer space for the sender. */
     private void handedOver(int count) {
         SimConnection other = peer;
         if (other != null) {
             other.bytesOnTheWay -= count;
-            other.noteWritable();
+            other.updateWritable();
         }
     }
 
-    private void noteWritable() {
+    private void updateWritable() {
         if (wasUnwritable && bytesOnTheWay < LOW_WATER && state == State.OPEN) {
             wasUnwritable = false;
             transport.post(() -> {
@@ -403,7 +395,7 @@ final class SimConnection implements Connection {
         }
     }
 
-    /** Whether nothing can come of this end any more. */
+    /** Returns whether this end can produce no further events. */
     boolean isSpent() {
         return state == State.CLOSED && onTheWay.isEmpty();
     }
@@ -434,7 +426,7 @@ final class SimConnection implements Connection {
                 postRead();
             }
             case END -> {
-                endCame = true;
+                endReceived = true;
                 postRead();
             }
             case RESET -> breakNow("reset by the peer");
@@ -448,7 +440,7 @@ final class SimConnection implements Connection {
         }
     }
 
-    /** A reset comes from the other side after the time of the path, if the path is whole. */
+    /** Delivers a reset after the path's latency, unless the path is partitioned. */
     void resetSoon() {
         SimConnection other = peer;
         String from = other == null ? host() : other.host();
@@ -492,22 +484,20 @@ final class SimConnection implements Connection {
             }
             endSoon();
         }
-        if (state == State.OPEN && endCame && unread.isEmpty() && reading) {
+        if (state == State.OPEN && endReceived && unread.isEmpty() && reading) {
             endSoon();
         }
     }
 
     private void onFrame(Frame frame) {
         transport.network().world().trace().mix(frame.templateId() * 1_000_003L + frame.payloadLength());
-        StaleRequests.judge(process(), frame, () -> handler().onFrame(this, frame));
-        // who still reads the frame after its call reads nonsense.
+        StaleRequests.check(process(), frame, () -> handler().onFrame(this, frame));
+        // overwrite the frame, to expose handlers that retain it.
         int length = frame.payloadIndex() + frame.payloadLength() - frame.headerIndex();
         new UnsafeBuffer(frame.buffer(), frame.headerIndex(), length).setMemory(0, length, POISON);
     }
 
-    // Ends.
-
-    /** Both ends break at once; what is on the way is lost. */
+    /** Breaks both ends at once and drops the bytes in flight. */
     void breakNow(String why) {
         SimConnection other = peer;
         breakHere(why);
@@ -525,8 +515,8 @@ final class SimConnection implements Connection {
         }
     }
 
-    /** The process that owns this end died: the kernel sends a part of what was flushed, then a reset, or nothing. */
-    void ownerDied(boolean kernelTells) {
+    /** Handles the owner's death. The kernel either sends some flushed bytes and a reset, or stays silent. */
+    void ownerDied(boolean sendsReset) {
         ownerDead = true;
         state = State.CLOSED;
         unflushed.reset();
@@ -534,20 +524,20 @@ final class SimConnection implements Connection {
         while (onTheWay.size() > keep) {
             onTheWay.removeLast();
         }
-        if (kernelTells) {
+        if (sendsReset) {
             send(Kind.RESET, new byte[0]);
         }
     }
 
     private void endSoon() {
         state = State.CLOSED;
-        tellClosed();
+        notifyClosed();
     }
 
-    /** Later, since the handler must not be called from inside a call of its own. */
-    private void tellClosed() {
-        if (!closeTold) {
-            closeTold = true;
+    /** Deferred, because handlers are not reentrant. */
+    private void notifyClosed() {
+        if (!closeNotified) {
+            closeNotified = true;
             transport.post(() -> {
                 transport.ended(this);
                 ConnectionHandler known = handler;

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process's client of the coordination service, with a way to it that takes time: requests come late, and may come
- * after the process that sent them has died; answers and watches come late, in their order, and never to a dead one.
+ * A coordination client with simulated latency. Requests may arrive after their sender has died. Replies and watch
+ * events arrive in order, and only at a live process.
  */
 final class SimCoordination implements Coordination {
     private final SimWorld world;
@@ -56,7 +56,7 @@ final class SimCoordination implements Coordination {
         this.world = process.world;
         this.inner = store.connect(CoordinationConfig.builder()
                 .clientName(process.name)
-                .callbackExecutor(this::answer)
+                .callbackExecutor(this::reply)
                 .callbackErrorHandler(thrown -> {
                     throw new SimViolation("R-02", "a coordination callback of " + process.name + " threw", thrown);
                 })
@@ -65,28 +65,26 @@ final class SimCoordination implements Coordination {
                 .build());
     }
 
-    /** The client itself, for faults. */
     Coordination inner() {
         return inner;
     }
 
-    /** From now on writes do not reach the service, until they are let go. */
     void holdCommits() {
         holdsCommits = true;
     }
 
-    /** From now on writes of partitions' records do not reach the service, until they are let go; others do. */
+    /** Holds partition state writes only. */
     void holdRecords() {
         holdsRecords = true;
     }
 
-    /** Whoever waits for a held write is told that nobody knows its outcome; the write itself stays on its way. */
-    void giveHeldCommitsUp() {
+    /** Fails the held writes with an unknown outcome. They remain in flight. */
+    void timeOutHeldCommits() {
         holdsCommits = false;
         List<CompletableFuture<TxnResult>> unknown = List.copyOf(heldResults);
         heldResults.clear();
-        unknown.forEach(result -> answer(() -> result.completeExceptionally(
-                new OutcomeUnknownException("injected: the request is on its way for too long"))));
+        unknown.forEach(result -> reply(() -> result.completeExceptionally(
+                new OutcomeUnknownException("injected: the request is in flight for too long"))));
     }
 
     private boolean isHeld(Txn txn) {
@@ -95,30 +93,28 @@ final class SimCoordination implements Coordination {
                         && txn.ops().stream().anyMatch(op -> op.key().path().endsWith("/state")));
     }
 
-    /** From now on writes are applied, but their answers do not come, until they are let go. */
+    /** Applies writes but holds their replies. */
     void holdReplies() {
         holdsReplies = true;
     }
 
-    /** Lets the held answers go: as they are, or as outcomes that nobody knows. */
+    /** Delivers the held replies, either unchanged or as unknown outcomes. */
     void releaseReplies(boolean areKnown) {
         holdsReplies = false;
         List<Consumer<Boolean>> released = List.copyOf(heldReplies);
         heldReplies.clear();
-        released.forEach(held -> answer(() -> held.accept(areKnown)));
+        released.forEach(held -> reply(() -> held.accept(areKnown)));
     }
 
-    /** The next writes are applied, but their answers do not come: their outcome is unknown. */
+    /** Applies the next writes but reports unknown outcomes. */
     void loseReplies(int count) {
         repliesToLose = count;
     }
 
-    /** How many writes are held. */
     int heldCommits() {
         return heldCommits.size();
     }
 
-    /** Lets all writes go that are held. */
     void releaseCommits() {
         holdsCommits = false;
         holdsRecords = false;
@@ -127,12 +123,11 @@ final class SimCoordination implements Coordination {
         released.forEach(Runnable::run);
     }
 
-    /** From now on nothing is read from the service, until it is let go; watches go on. */
+    /** Watches are unaffected. */
     void holdReads() {
         holdsReads = true;
     }
 
-    /** Lets all reads go that are held. */
     void releaseReads() {
         holdsReads = false;
         List<Runnable> released = List.copyOf(heldReads);
@@ -172,15 +167,14 @@ final class SimCoordination implements Coordination {
         return world.random().nextInt(50) == 0 ? delayNs * 20 : delayNs;
     }
 
-    private void answer(Runnable callback) {
+    private void reply(Runnable callback) {
         lastReplyNs = Math.max(lastReplyNs, world.scheduler().nowNs() + delayNs());
         replies.add(callback);
-        // Whatever happens first of what is due at one moment, as after a pause, the first answer comes first.
+        // Keep replies in order even when several are due at once, as after a pause.
         process.run(
                 lastReplyNs - world.scheduler().nowNs(), () -> replies.remove().run());
     }
 
-    /** How often the service was asked for something, or to change something. */
     int requests() {
         return requests;
     }
@@ -242,7 +236,7 @@ final class SimCoordination implements Coordination {
             CompletableFuture<TxnResult> unknown = new CompletableFuture<>();
             request(() -> inner.commit(txn))
                     .whenComplete((value, failure) ->
-                            unknown.completeExceptionally(new OutcomeUnknownException("injected: the answer is lost")));
+                            unknown.completeExceptionally(new OutcomeUnknownException("injected: the reply is lost")));
             return unknown;
         }
         if (holdsReplies) {
@@ -250,7 +244,7 @@ final class SimCoordination implements Coordination {
             request(() -> inner.commit(txn))
                     .whenComplete((value, failure) -> heldReplies.add(isKnown -> {
                         if (!isKnown) {
-                            held.completeExceptionally(new OutcomeUnknownException("injected: the answer is lost"));
+                            held.completeExceptionally(new OutcomeUnknownException("injected: the reply is lost"));
                         } else if (failure == null) {
                             held.complete(value);
                         } else {

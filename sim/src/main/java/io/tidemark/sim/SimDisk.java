@@ -12,11 +12,11 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /**
- * The disk of a machine as one process sees it: the faulty file system, with ids that the seed gives. It may ignore the
- * case of letters, in which the names of two logs may differ (F23); all other names are in small letters.
+ * A process's view of its disk: the faulty file system with seeded ids. It may be case-insensitive (F23), which affects
+ * only log directories, because all other names are lower case.
  */
 final class SimDisk implements FileSystem {
-    /** The year 2100: files are never old, whatever a machine's clock says, so that no record expires by age. */
+    /** The year 2100, so that no clock jump makes a segment expire. */
     private static final long MODIFIED_MS = 4_102_444_800_000L;
 
     private final FaultyFileSystem disk;
@@ -31,7 +31,7 @@ final class SimDisk implements FileSystem {
         this.sometimes = sometimes;
     }
 
-    /** The path under which the disk has what is asked for, if it has it under another one. */
+    /** Resolves a path to its existing spelling on a case-insensitive disk. */
     private Path own(Path path) {
         Path parent = path.getParent();
         if (!ignoresCase || parent == null || disk.exists(path)) {
@@ -39,22 +39,22 @@ final class SimDisk implements FileSystem {
         }
         String name = String.valueOf(path.getFileName());
         String small = name.toLowerCase(Locale.ROOT);
-        Path folder = own(parent);
-        Path other = folder.resolve(small.equals(name) ? name.toUpperCase(Locale.ROOT) : small);
+        Path dir = own(parent);
+        Path other = dir.resolve(small.equals(name) ? name.toUpperCase(Locale.ROOT) : small);
         if (!disk.exists(other)) {
-            return folder.resolve(name);
+            return dir.resolve(name);
         }
-        sometimes.reached("name taken for another one by a disk");
+        sometimes.reached("name collision on a case-insensitive disk");
         return other;
     }
 
-    /** Makes everything that is in a folder durable: it is what a power failure left. */
-    static void settle(FaultyFileSystem disk, Path folder) throws IOException {
-        if (!disk.exists(folder)) {
+    /** Makes the whole directory durable, as it is after a power failure. */
+    static void settle(FaultyFileSystem disk, Path dir) throws IOException {
+        if (!disk.exists(dir)) {
             return;
         }
-        disk.createDirectories(folder);
-        for (Path entry : disk.list(folder)) {
+        disk.createDirectories(dir);
+        for (Path entry : disk.list(dir)) {
             if (disk.isDirectory(entry)) {
                 settle(disk, entry);
             } else {
@@ -63,7 +63,7 @@ final class SimDisk implements FileSystem {
                 }
             }
         }
-        disk.syncDirectory(folder);
+        disk.syncDirectory(dir);
     }
 
     @Override
@@ -93,7 +93,7 @@ final class SimDisk implements FileSystem {
 
     @Override
     public List<Path> list(Path directory) throws IOException {
-        // Files in memory are listed in the order of their names.
+        // The in-memory file system sorts by name, so this is deterministic.
         return disk.list(own(directory));
     }
 

@@ -1,21 +1,18 @@
 package io.tidemark.sim;
 
-/**
- * A machine: it has a name on the network, a kernel that answers for dead processes, and power. Processes come and go
- * on it.
- */
+/** A simulated machine: a host name, clocks, and a kernel that outlives its processes. */
 final class SimMachine {
     final String host;
-    /** Whether the kernel runs; without it nobody refuses a connection. */
+    /** A machine without power does not even refuse connections. */
     boolean powered = true;
-    /** Steps of this machine's agents take so many times longer. */
+    /** The factor by which its agents' steps are delayed. */
     int slowness = 1;
-    /** Difference of this machine's wall clock from the true one, in milliseconds. */
+
     long wallClockOffsetMs;
 
     private final double usualRate;
     private double clockRate;
-    /** The true time at which the clock got its rate, and what it showed then. */
+    /** The simulated time of the last rate change. */
     private long ratedNs = SimScheduler.START_NS;
 
     private long shownNs = SimScheduler.START_NS;
@@ -24,19 +21,17 @@ final class SimMachine {
         this(host, 1);
     }
 
-    /** With a monotonic clock that goes so fast, against the true one. */
     SimMachine(String host, double clockRate) {
         this.host = host;
         this.usualRate = clockRate;
         this.clockRate = clockRate;
     }
 
-    /** What this machine's monotonic clock shows. */
     long clockNs(long nowNs) {
         return clockRate == 1 ? shownNs + nowNs - ratedNs : shownNs + (long) ((nowNs - ratedNs) * clockRate);
     }
 
-    /** From now on its monotonic clock goes so many times as fast as usual. */
+    /** Sets the monotonic clock's rate, relative to its normal rate. */
     void rateClock(double factor, long nowNs) {
         shownNs = clockNs(nowNs);
         ratedNs = nowNs;

@@ -16,41 +16,39 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TCP between the machines: bytes of one direction of a connection arrive in order, cut anywhere, after a delay that is
- * drawn for each piece; different connections overtake each other. A path that is cut holds bytes back, as
- * retransmission does, until it is healed or the connection is reset. A kernel without the process refuses and resets;
- * a machine without power is silent.
+ * Simulated TCP. Each direction of a connection delivers bytes in order, in randomly sized and delayed pieces. A
+ * partition holds bytes until it heals or the connection is reset. The kernel of a dead process refuses and resets
+ * connections; a machine without power is silent.
  */
 final class SimNetwork {
     private final SimWorld world;
     private final Map<String, SimMachine> machines = new TreeMap<>();
     private final Map<String, Listener> listeners = new TreeMap<>();
     private final List<SimConnection> connections = new ArrayList<>();
-    /** Paths "from>to" on which nothing arrives. */
+    /** Partitioned paths. All collections here name a path as "from>to". */
     private final TreeSet<String> cuts = new TreeSet<>();
-    /** Paths "from>to" that are slow, with nanoseconds per byte. */
+    /** The nanoseconds per byte of slow paths. */
     private final Map<String, Long> slow = new TreeMap<>();
-    /** Whether nothing takes much longer any more: a replica that needs more than its time may leave the ISR. */
+    /** Disables tail latency, which could push a replica out of the ISR. */
     private boolean calm;
 
-    /** Paths "from>to" on which batches are damaged, with how many are still to be. */
-    private final Map<String, Integer> damages = new TreeMap<>();
-    /** Paths "from>to" on which the last bit of one byte of the next batch changes, with the place of that byte. */
+    /** The number of batches still to corrupt. */
+    private final Map<String, Integer> corruptions = new TreeMap<>();
+    /** The position of the byte in the next batch whose lowest bit flips. */
     private final Map<String, Integer> bitChanges = new TreeMap<>();
-    /** Paths "from>to" on which a firewall answers in the name of the machine that nobody listens. */
+    /** Paths on which a firewall refuses connections. */
     private final TreeSet<String> rejections = new TreeSet<>();
-    /** Paths "from>to" on which the name of the other end is not found. */
+
     private final TreeSet<String> unresolved = new TreeSet<>();
-    /** Paths "from>to" on which the name of the other end is that of another machine. */
+    /** The wrong machine that the destination's name resolves to. */
     private final Map<String, String> misdirections = new TreeMap<>();
-    /** All paths on which one ever did. */
+    /** Paths on which a live machine has ever appeared dead. */
     private final TreeSet<String> everRejected = new TreeSet<>();
 
     private int nextPort = 9000;
     private long lastId;
     private long framesSent;
 
-    /** Who accepts at an address. */
     private record Listener(SimTransport transport, Function<Connection, ConnectionHandler> acceptor) {}
 
     SimNetwork(SimWorld world) {
@@ -65,7 +63,6 @@ final class SimNetwork {
         machines.put(machine.host, machine);
     }
 
-    /** The network of a process; every agent that opens it gets its own. */
     TransportFactory factory(SimProcess process) {
         return name -> new SimTransport(this, process, name);
     }
@@ -81,8 +78,6 @@ final class SimNetwork {
     void countFrame() {
         framesSent++;
     }
-
-    // Faults.
 
     void cut(String from, String to) {
         cuts.add(from + ">" + to);
@@ -102,41 +97,38 @@ final class SimNetwork {
         slow.remove(from + ">" + to);
     }
 
-    /** The next batches on a path arrive with a bit changed; so badly do checksums of TCP protect. */
-    void corruption(String from, String to, int batches) {
-        damages.put(from + ">" + to, batches);
+    /** Flips a bit in each of the next batches, an error that TCP's checksum can miss. */
+    void corrupt(String from, String to, int batches) {
+        corruptions.put(from + ">" + to, batches);
     }
 
-    /** The next batch on a path arrives with the last bit of one byte changed. */
     void changeBit(String from, String to, int at) {
         bitChanges.put(from + ">" + to, at);
     }
 
-    /** The byte of the batch that is sent now of which a chosen bit is to change; null if there is none. */
+    /** Returns the position to corrupt in the batch being sent, or null. */
     @Nullable
     Integer changedByte(String from, String to) {
         return bitChanges.isEmpty() ? null : bitChanges.remove(from + ">" + to);
     }
 
-    /** How many batches are still to be damaged. */
-    int damagesLeft() {
-        return damages.values().stream().mapToInt(Integer::intValue).sum();
+    int corruptionsLeft() {
+        return corruptions.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** Whether the batch that is sent now is to be damaged. */
     boolean isCorrupt(String from, String to) {
-        return !damages.isEmpty()
-                && damages.computeIfPresent(from + ">" + to, (path, left) -> left > 0 ? left - 1 : null) != null;
+        return !corruptions.isEmpty()
+                && corruptions.computeIfPresent(from + ">" + to, (path, left) -> left > 0 ? left - 1 : null) != null;
     }
 
-    /** From now on connections of a machine with another one are reset and refused, although the other one lives. */
+    /** Resets and refuses connections to a live machine. */
     void refuse(String from, String to) {
         rejections.add(from + ">" + to);
         everRejected.add(from + ">" + to);
         reset(from, to);
     }
 
-    /** From now on a machine does not find another one by its name; connections that there are break. */
+    /** Makes a name unresolvable and breaks existing connections. */
     void forgetName(String from, String to) {
         unresolved.add(from + ">" + to);
         reset(from, to);
@@ -146,15 +138,14 @@ final class SimNetwork {
         unresolved.remove(from + ">" + to);
     }
 
-    /** From now on a machine finds another one where it looks for a name. */
     void misdirect(String from, String to, String found) {
         misdirections.put(from + ">" + to, found);
-        // Whoever finds another process there than the one that it knew takes that one for dead.
+        // A broker that finds a different process at an address considers the expected one dead.
         everRejected.add(from + ">" + to);
         reset(from, to);
     }
 
-    /** The name leads to its machine again; connections with the other one break. */
+    /** Ends {@link #misdirect} and breaks the misdirected connections. */
     void direct(String from, String to) {
         String found = misdirections.remove(from + ">" + to);
         if (found != null) {
@@ -166,7 +157,7 @@ final class SimNetwork {
         rejections.remove(from + ">" + to);
     }
 
-    /** How many machines were ever refused in the name of one that may have lived. */
+    /** Returns the number of machines to which this one has wrongly appeared dead. */
     long refusedBy(SimMachine machine) {
         return everRejected.stream()
                 .filter(path -> path.endsWith(">" + machine.host))
@@ -180,7 +171,7 @@ final class SimNetwork {
             direct(ends[0], ends[1]);
         });
         rejections.clear();
-        damages.clear();
+        corruptions.clear();
         bitChanges.clear();
         cuts.clear();
         slow.clear();
@@ -198,7 +189,6 @@ final class SimNetwork {
         return cuts.contains(from + ">" + to);
     }
 
-    /** Resets every connection between two machines, in both directions. */
     int reset(String a, String b) {
         int count = 0;
         for (SimConnection connection : List.copyOf(connections)) {
@@ -211,7 +201,6 @@ final class SimNetwork {
         return count;
     }
 
-    /** The kernel ends the connections and listeners of a process that died. */
     void processDied(SimProcess process) {
         listeners.values().removeIf(listener -> listener.transport().process() == process);
         boolean tells = process.machine.powered;
@@ -222,7 +211,7 @@ final class SimNetwork {
         }
     }
 
-    /** A machine has power again: what still sends to its old connections is reset. */
+    /** Resets peers that still use connections from before the power failure. */
     void poweredOn(SimMachine machine) {
         for (SimConnection connection : List.copyOf(connections)) {
             SimConnection peer = connection.peer();
@@ -231,8 +220,6 @@ final class SimNetwork {
             }
         }
     }
-
-    // What transports ask.
 
     InetSocketAddress listen(
             SimTransport transport, String host, int wanted, Function<Connection, ConnectionHandler> acceptor) {
@@ -291,7 +278,6 @@ final class SimNetwork {
         });
     }
 
-    /** How long bytes need on a path. */
     long latencyNs(String from, String to, int bytes) {
         Knobs knobs = world.knobs();
         long base = from.equals(to) ? 10_000 : knobs.latencyMinNs();

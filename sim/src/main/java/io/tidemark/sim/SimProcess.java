@@ -6,21 +6,20 @@ import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of one process on a machine: agents that are stepped one at a time, never two at once. It runs, stands still
- * for a while, or is dead for good; what a dead one still asks for does not happen.
+ * A simulated process, whose agents are stepped one at a time. It is running, paused or dead; the actions of a dead
+ * process are dropped.
  */
 class SimProcess {
-    /** What an idle agent waits at most; nothing in production waits longer without a reason. */
     private static final long IDLE_MAX_NS = 100_000_000L;
 
     final SimWorld world;
     final SimMachine machine;
     final String name;
-    /** Whether its messages have more than is known today. */
+    /** Whether its messages carry unknown fields. */
     final boolean isOfLaterVersion;
 
     private final List<SimAgent> agents = new ArrayList<>();
-    /** What came while it stood still, in order. */
+    /** Actions that became due during a pause, in order. */
     private final List<Runnable> held = new ArrayList<>();
 
     private boolean dead;
@@ -44,12 +43,11 @@ class SimProcess {
         return world.scheduler().nowNs() < pausedUntilNs;
     }
 
-    /** Lets nothing of this process happen for a while, as a long collection of garbage does. */
+    /** Pauses the whole process, like a long garbage collection. */
     void pause(long forNs) {
         pausedUntilNs = Math.max(pausedUntilNs, world.scheduler().nowNs() + forNs);
     }
 
-    /** Goes on at once, with all that came meanwhile. */
     void resume() {
         pausedUntilNs = 0;
         agents.forEach(agent -> agent.stalledUntilNs = 0);
@@ -58,17 +56,15 @@ class SimProcess {
         wakeAll();
     }
 
-    /** Lets one agent stand still for a while, as a thread does that gets no processor; the others go on. */
     void stall(int number, long forNs) {
         agents.get(number % agents.size()).stall(forNs);
     }
 
-    /** Ends the process: no agent is stepped any more. */
     void die() {
         dead = true;
     }
 
-    /** Runs something in this process soon, or when it goes on, or never if it is dead by then. */
+    /** Schedules an action. It is deferred during a pause, and dropped if the process dies. */
     void run(long delayNs, Runnable action) {
         world.scheduler().after(delayNs, () -> {
             if (dead) {
@@ -83,7 +79,6 @@ class SimProcess {
         });
     }
 
-    /** Keeps something until the process goes on, also if that is sooner than planned. */
     private void hold(Runnable action) {
         Runnable once = new Runnable() {
             @Override
@@ -109,12 +104,11 @@ class SimProcess {
         }
     }
 
-    /** What an agent's step threw; by default a bug. */
+    /** Handles an exception from a step; by default it is a violation. */
     void onThrown(SimAgent agent, Throwable thrown) {
         throw new SimViolation("R-02", "an agent of " + name + " threw: " + thrown, thrown);
     }
 
-    /** An agent was stepped. */
     void onStepped(SimAgent agent, int work) {}
 
     /** One agent of the process. */
@@ -135,7 +129,7 @@ class SimProcess {
             return SimProcess.this;
         }
 
-        /** Called from inside the idle strategy: how long it would wait. */
+        /** Called by the idle strategy instead of parking. */
         void parked(long timeoutNs) {
             parkNs = Math.min(parkNs, timeoutNs);
         }
@@ -152,7 +146,7 @@ class SimProcess {
             }
         }
 
-        /** Lets this agent alone do nothing for a while, as one does that waits for a page of a file (F09, F18). */
+        /** Stalls only this agent, like a slow page fault (F09, F18). */
         void stall(long forNs) {
             stalledUntilNs = world.scheduler().nowNs() + forNs;
         }
@@ -196,7 +190,7 @@ class SimProcess {
                 return;
             }
             if (work[0] > 0) {
-                // The others are woken as production wakes them: by what this one handed to them.
+                // Other agents wake only through the production wake-up paths.
                 wake();
                 return;
             }
@@ -216,7 +210,7 @@ class SimProcess {
             }
         }
 
-        /** Runs something as this agent, so that what belongs to another one can refuse. */
+        /** Runs an action as this agent, for the ownership checks. */
         private void within(Runnable action) {
             SimAgent before = current;
             current = this;

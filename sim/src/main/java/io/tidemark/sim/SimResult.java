@@ -6,27 +6,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of a run.
+ * The result of a run.
  *
- * @param seed that it was drawn from
- * @param violation what was broken, null if nothing was
- * @param recordsGivenUp whether an operator had to, since nobody was left to lead a partition who surely had all
- * @param hash of everything that happened
- * @param steps that were made
- * @param acks that producers got
- * @param leaderChanges of all partitions
- * @param crashGapNs how long after the crash of one broker each partition took records again; -1 if not measured
- * @param faultKinds that happened
- * @param virtualNs how long it was
- * @param sometimes rare states and how often
- * @param faults that were planned
- * @param table how things stood at the end
- * @param lastLines of the trace
+ * @param violation null if the run passed
+ * @param uncleanElection whether an operator had to request an unclean election
+ * @param hash the trace hash
+ * @param crashGapNs the outage after a single crash; -1 if not measured
+ * @param faultKinds the kinds of faults that took effect
+ * @param virtualNs the simulated duration
+ * @param sometimes the rare states reached, with counts
+ * @param faults the planned faults
+ * @param table the final cluster state
+ * @param lastLines the end of the trace
  */
 record SimResult(
         long seed,
         @Nullable SimViolation violation,
-        boolean recordsGivenUp,
+        boolean uncleanElection,
         long hash,
         long steps,
         int acks,
@@ -41,7 +37,7 @@ record SimResult(
     private static final int ACKS_MIN = 500;
     private static final int FAULT_KINDS_MIN = 3;
 
-    /** Whether enough happened for the run to say something. */
+    /** Returns whether the run had enough activity to count towards coverage. */
     boolean counts() {
         return acks >= ACKS_MIN && faultKinds.size() >= FAULT_KINDS_MIN && leaderChanges > 0;
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed: a cluster is started and loaded while its plan of faults goes on; then everything is healed and the cluster
- * has to come to rest within a bound; then what is left is compared.
+ * Runs one seed: starts a cluster, applies load and faults, heals the faults, waits a bounded time for convergence, and
+ * compares the replicas.
  */
 final class SimRun {
     private static final long SECOND_NS = 1_000_000_000L;
@@ -18,11 +18,11 @@ final class SimRun {
     private static final long FAULTS_NS = 16 * SECOND_NS;
     private static final long LOAD_MAX_NS = 60 * SECOND_NS;
     private static final long HEAL_BOUND_NS = 180 * SECOND_NS;
-    /** How long an operator waits until he gives records up for a leader, where nobody is left who has all. */
+    /** How long the operator waits before requesting an unclean election. */
     private static final long PATIENCE_NS = 40 * SECOND_NS;
 
     private static final long QUIET_NS = 8 * SECOND_NS;
-    /** A broker that was refused in the name of is held for dead for a while, and others are asked about it. */
+    /** How long failure detection stays active after a connection to a live broker was refused. */
     private static final long EVIDENCE_NS = 14 * SECOND_NS;
 
     private static final int FRAMES_PER_BROKER_AND_SECOND_MAX = 400;
@@ -31,18 +31,18 @@ final class SimRun {
     private final long seed;
     private final Knobs knobs;
     private final List<Fault> faults;
-    private final boolean prints;
+    private final boolean traces;
     private boolean hasEmbeddedClients;
-    private boolean recordsGivenUp;
+    private boolean uncleanElection;
     private long crashGapNs = OneCrash.NOT_MEASURED;
-    /** Leaders that changed after the load and its faults: they do not make a run count. */
+    /** Leader changes caused by the final crash check, which do not count towards coverage. */
     private int changesByCrash;
 
-    SimRun(long seed, Knobs knobs, List<Fault> faults, boolean prints) {
+    SimRun(long seed, Knobs knobs, List<Fault> faults, boolean traces) {
         this.seed = seed;
         this.knobs = knobs;
         this.faults = faults;
-        this.prints = prints;
+        this.traces = traces;
         this.hasEmbeddedClients = seed % 3 == 0;
     }
 
@@ -51,19 +51,14 @@ final class SimRun {
         return this;
     }
 
-    /** The run that a seed draws. */
-    static SimRun of(long seed, boolean prints) {
-        return of(seed, "", prints);
+    static SimRun of(long seed, boolean traces) {
+        return of(seed, "", traces);
     }
 
-    /**
-     * The run that a seed draws from some kinds of faults.
-     *
-     * @param plan kinds of faults, with blanks between them; empty for any
-     */
-    static SimRun of(long seed, String plan, boolean prints) {
+    /** The plan lists the permitted kinds of faults, separated by spaces; an empty plan permits all. */
+    static SimRun of(long seed, String plan, boolean traces) {
         Knobs knobs = Knobs.of(seed);
-        return new SimRun(seed, knobs, FaultPlan.of(seed, plan, knobs, FAULTS_NS), prints);
+        return new SimRun(seed, knobs, FaultPlan.of(seed, plan, knobs, FAULTS_NS), traces);
     }
 
     Knobs knobs() {
@@ -74,19 +69,17 @@ final class SimRun {
         return faults;
     }
 
-    /** Whether an operator had to give records up, since nobody was left who surely had all. */
-    boolean areRecordsGivenUp() {
-        return recordsGivenUp;
+    boolean hadUncleanElection() {
+        return uncleanElection;
     }
 
-    /** The same run with other faults. */
     SimRun with(List<Fault> others) {
         return new SimRun(seed, knobs, others, false).withEmbeddedClients(hasEmbeddedClients);
     }
 
-    /** Runs it; never throws because of what is judged. */
+    /** Violations are returned in the result, not thrown. */
     SimResult run() {
-        SimCluster cluster = new SimCluster(seed, knobs, prints);
+        SimCluster cluster = new SimCluster(seed, knobs, traces);
         Nemesis nemesis = new Nemesis(cluster, seed);
         SimViolation violation = null;
         try {
@@ -94,12 +87,12 @@ final class SimRun {
         } catch (SimViolation found) {
             violation = found;
         } catch (RuntimeException | Error thrown) {
-            violation = new SimViolation("R-02", "thrown out of a step: " + thrown, thrown);
+            violation = new SimViolation("R-02", "uncaught exception in a step: " + thrown, thrown);
         }
         try {
             cluster.close();
         } catch (RuntimeException | Error thrown) {
-            // After a violation the rest need not be in order; after a good run it must be.
+            // A failure to close matters only if the run has passed.
             if (violation == null) {
                 violation = new SimViolation("R-05", "the cluster cannot be closed: " + thrown, thrown);
             }
@@ -107,12 +100,12 @@ final class SimRun {
         return result(cluster, nemesis, violation != null ? violation : leak(cluster));
     }
 
-    /** Whoever has ended has given its mappings back, however it ended. */
+    /** Checks that every process has released its mappings, however it ended. */
     private static @Nullable SimViolation leak(SimCluster cluster) {
         for (SimBroker broker : cluster.brokers()) {
             if (broker.mappingsLeft() > 0) {
                 return new SimViolation(
-                        "L-14", "mappings are left: broker=" + broker.id + ", mappings=" + broker.mappingsLeft());
+                        "L-14", "mappings leaked: broker=" + broker.id + ", mappings=" + broker.mappingsLeft());
             }
         }
         return null;
@@ -123,7 +116,7 @@ final class SimRun {
         return new SimResult(
                 seed,
                 violation,
-                recordsGivenUp,
+                uncleanElection,
                 cluster.world().trace().value(),
                 cluster.world().scheduler().steps(),
                 cluster.history().acks(),
@@ -146,21 +139,20 @@ final class SimRun {
         }
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
-        comeToRest(cluster, nemesis);
+        converge(cluster, nemesis);
         int changes = cluster.oracle().leaderChanges();
-        crashGapNs = OneCrash.judge(cluster);
-        awaitRest(cluster);
+        crashGapNs = OneCrash.check(cluster);
+        awaitConvergence(cluster);
         changesByCrash = cluster.oracle().leaderChanges() - changes;
         check(cluster);
     }
 
-    /** Ends all faults, demands rest within a bound, and checks what is left. */
     void finish(SimCluster cluster, Nemesis nemesis) {
-        comeToRest(cluster, nemesis);
+        converge(cluster, nemesis);
         check(cluster);
     }
 
-    private void comeToRest(SimCluster cluster, Nemesis nemesis) {
+    private void converge(SimCluster cluster, Nemesis nemesis) {
         nemesis.heal();
         cluster.runFor(2 * SECOND_NS);
         cluster.clients().forEach(SimClient::stopSending);
@@ -172,29 +164,29 @@ final class SimRun {
                 "sends have no outcome",
                 () -> cluster.history().pending() == 0);
         deleteRejectedTopic(cluster);
-        // What an operator sees may change while he acts: a damaged log is noticed when somebody reads it, and a topic
-        // that no disk takes may be made after he has looked for one.
-        for (int i = 0; i < 3 && !cluster.await(PATIENCE_NS, () -> isAtRest(cluster)) && needsHelp(cluster); i++) {
+        // The operator may have to act again: corruption can be detected late, and so can a topic with an unusable
+        // name.
+        for (int i = 0; i < 3 && !cluster.await(PATIENCE_NS, () -> hasConverged(cluster)) && needsHelp(cluster); i++) {
             deleteRejectedTopic(cluster);
-            if (isHopeless(cluster)) {
-                giveUpRecords(cluster);
+            if (needsUncleanElection(cluster)) {
+                electUnclean(cluster);
             }
         }
-        awaitRest(cluster);
+        awaitConvergence(cluster);
         if (cluster.brokers().stream().anyMatch(broker -> cluster.network().refusedBy(broker.machine) > 1)) {
             cluster.runFor(EVIDENCE_NS);
-            awaitRest(cluster);
+            awaitConvergence(cluster);
         }
         checkQuiet(cluster);
     }
 
     private static boolean needsHelp(SimCluster cluster) {
-        return AdminFaults.hasRejectedTopic(cluster) || isHopeless(cluster);
+        return AdminFaults.hasRejectedTopic(cluster) || needsUncleanElection(cluster);
     }
 
-    private void giveUpRecords(SimCluster cluster) {
-        recordsGivenUp = true;
-        cluster.world().trace().line("an operator gives records up");
+    private void electUnclean(SimCluster cluster) {
+        uncleanElection = true;
+        cluster.world().trace().line("the operator requests an unclean election");
         SimClient client = cluster.clients().get(0);
         cluster.oracle().admin().names().forEach(topic -> {
             var unused = client.client().electUnclean(topic);
@@ -204,7 +196,7 @@ final class SimRun {
     private static void deleteRejectedTopic(SimCluster cluster) {
         for (int attempt = 0; AdminFaults.deleteRejectedTopic(cluster); attempt++) {
             if (attempt == 20) {
-                throw new SimViolation("L-08", "a topic that no disk takes cannot be deleted");
+                throw new SimViolation("L-08", "a topic with an unusable name cannot be deleted");
             }
             cluster.runFor(2 * SECOND_NS);
         }
@@ -216,16 +208,16 @@ final class SimRun {
         cluster.history().checkAllRead();
     }
 
-    private void awaitRest(SimCluster cluster) {
-        // A follower that fetches batch by batch, and forces each, may have much to fetch: as long as it comes closer.
+    private void awaitConvergence(SimCluster cluster) {
+        // A follower that flushes every batch can be slow. Keep waiting while it makes progress.
         long committedBefore;
         do {
             committedBefore = committed(cluster);
-            if (cluster.await(HEAL_BOUND_NS, () -> isAtRest(cluster))) {
+            if (cluster.await(HEAL_BOUND_NS, () -> hasConverged(cluster))) {
                 return;
             }
         } while (committed(cluster) > committedBefore);
-        throw new SimViolation("L-04", "the cluster does not come to rest: " + whyNotAtRest(cluster));
+        throw new SimViolation("L-04", "the cluster does not converge: " + whyNotConverged(cluster));
     }
 
     private static long committed(SimCluster cluster) {
@@ -241,7 +233,8 @@ final class SimRun {
             String text,
             java.util.function.BooleanSupplier condition) {
         if (!cluster.await(boundNs, condition)) {
-            throw new SimViolation(invariant, text + " within " + boundNs / SECOND_NS + " s: " + whyNotAtRest(cluster));
+            throw new SimViolation(
+                    invariant, text + " within " + boundNs / SECOND_NS + " s: " + whyNotConverged(cluster));
         }
     }
 
@@ -249,7 +242,7 @@ final class SimRun {
     void start(SimCluster cluster) {
         for (SimBroker broker : cluster.brokers()) {
             if (!broker.start()) {
-                throw new SimViolation("L-01", "broker " + broker.id + " did not start on an empty folder");
+                throw new SimViolation("L-01", "broker " + broker.id + " did not start on an empty directory");
             }
         }
         require(
@@ -283,7 +276,7 @@ final class SimRun {
             cluster.await(START_BOUND_NS, created::isDone);
             List<PartitionDescription> known = client.client().partitions(SimClient.TOPIC);
             if (known != null || (created.isDone() && !created.isCompletedExceptionally())) {
-                // Half of these topics must not lose records for want of a leader, and lose only what no disk had.
+                // Half of the lossy runs allow unclean elections. The others may lose only records that no disk had.
                 if (knobs.lossy() && seed % 2 == 0) {
                     var unused = client.client()
                             .alterTopic(SimClient.TOPIC, Map.of("unclean.leader.election.enable", "true"));
@@ -294,37 +287,35 @@ final class SimRun {
         throw new SimViolation("L-01", "the topic cannot be created");
     }
 
-    // Rest.
-
-    private boolean isAtRest(SimCluster cluster) {
-        return whyNotAtRest(cluster).isEmpty();
+    private boolean hasConverged(SimCluster cluster) {
+        return whyNotConverged(cluster).isEmpty();
     }
 
-    /** What is still missing; empty if nothing is. */
-    private String whyNotAtRest(SimCluster cluster) {
+    /** Returns an empty string if the cluster has converged. */
+    private String whyNotConverged(SimCluster cluster) {
         Oracle oracle = cluster.oracle();
         if (oracle.registered().size() < knobs.brokers()) {
-            return "registered are " + oracle.registered() + ", gave up: "
-                    + oracle.failures().gaveUp();
+            return "registered are " + oracle.registered() + ", failed: "
+                    + oracle.failures().failedBrokers();
         }
         if (cluster.history().pending() > 0) {
             return cluster.history().pending() + " sends have no outcome";
         }
         for (PartitionModel model : oracle.models().values()) {
-            String why = whyNotAtRest(cluster, model);
+            String why = whyNotConverged(cluster, model);
             if (!why.isEmpty()) {
                 return "partition " + model.partition + ": " + why;
             }
         }
         return oracle.models().size() < knobs.partitions()
                 ? "partitions are missing"
-                : oracle.admin().whyNotAtRest(cluster);
+                : oracle.admin().whyNotConverged(cluster);
     }
 
-    private static String whyNotAtRest(SimCluster cluster, PartitionModel model) {
+    private static String whyNotConverged(SimCluster cluster, PartitionModel model) {
         SeenRecord record = model.record;
         if (record == null) {
-            return "it has no record";
+            return "it has no partition state";
         }
         SeenBroker leader = cluster.oracle().registered().get(record.leader().broker());
         if (leader == null || leader.incarnation() != record.leader().incarnation()) {
@@ -334,12 +325,12 @@ final class SimRun {
             return "its ISR lacks members: " + record;
         }
         if (record.isLossy() && record.lossFrom() < 0) {
-            return "its leader has not said yet from where records may be lost: " + record;
+            return "its leader has not yet reported the first lost offset: " + record;
         }
         for (int broker : record.assignment()) {
             Mirror mirror = cluster.oracle().mirror(broker, model.partition);
             if (mirror.rotten != null) {
-                return "broker " + broker + " has bytes that its disk has changed: " + mirror.rotten;
+                return "broker " + broker + " has bit rot: " + mirror.rotten;
             }
             boolean leads = broker == record.leader().broker();
             if (!mirror.role.equals(leads ? "LEADER" : "FOLLOWER")
@@ -363,8 +354,8 @@ final class SimRun {
         return "";
     }
 
-    /** Whether a partition has no member left that surely has all: then it must wait for its operator. */
-    private static boolean isHopeless(SimCluster cluster) {
+    /** Returns whether a partition has no complete replica, and so needs an operator. */
+    private static boolean needsUncleanElection(SimCluster cluster) {
         Oracle oracle = cluster.oracle();
         return oracle.admin().living().stream().anyMatch(record -> !record.hasElectable(oracle.registered()))
                 || oracle.models().values().stream()
@@ -372,7 +363,7 @@ final class SimRun {
                                 model.record != null && !model.record.hasElectable(oracle.intact(model.partition)));
     }
 
-    /** A cluster at rest has no write under way, makes none, holds no elections and sends few messages. */
+    /** An idle cluster must have no metadata writes, no elections and little traffic. */
     private void checkQuiet(SimCluster cluster) {
         int writes = cluster.oracle().recordWrites();
         long frames = cluster.network().framesSent();
@@ -380,14 +371,14 @@ final class SimRun {
         for (SimBroker broker : cluster.brokers()) {
             for (ReplicaView view : broker.replicas()) {
                 if (view.isProposing()) {
-                    throw new SimViolation("L-06", "a change of an ISR is still under way: " + view);
+                    throw new SimViolation("L-06", "a change of an ISR is still in flight: " + view);
                 }
             }
         }
         if (cluster.oracle().recordWrites() != writes) {
             throw new SimViolation(
                     "L-11",
-                    "records changed in a quiet cluster: before=" + writes + ", after="
+                    "partition states changed in an idle cluster: before=" + writes + ", after="
                             + cluster.oracle().recordWrites());
         }
         long perSecond = (cluster.network().framesSent() - frames) * SECOND_NS / QUIET_NS;
@@ -396,7 +387,7 @@ final class SimRun {
         }
     }
 
-    /** The logs are the same in every byte, and are what was committed. */
+    /** Checks that all logs are byte-identical to the committed log. */
     private static void checkReplicas(SimCluster cluster) {
         for (SimBroker broker : cluster.brokers()) {
             for (ReplicaView view : cluster.oracle().loaded(broker)) {

@@ -3,12 +3,9 @@ package io.tidemark.sim;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/**
- * Virtual time and what is to happen in it. Events of one moment happen in an order that the seed gives, so that no
- * part can rely on the order in which others asked for something.
- */
+/** Simulated time and its event queue. The seed orders simultaneous events, so no code can rely on their order. */
 final class SimScheduler {
-    /** Where time begins; not 0, so that a clock that was never set is seen. */
+    /** Not zero, which exposes uninitialized timestamps. */
     static final long START_NS = 1_000_000_000_000L;
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
@@ -34,7 +31,6 @@ final class SimScheduler {
         return nowNs;
     }
 
-    /** Time since the start, for people. */
     long elapsedNs() {
         return nowNs - START_NS;
     }
@@ -51,13 +47,13 @@ final class SimScheduler {
         events.add(new Event(Math.max(nowNs, atNs), ties.nextInt(), ++lastId, action));
     }
 
-    /** Draws what an event would have drawn that need not happen, so that a seed stays the run that it was. */
+    /** Consumes the random number of a skipped event, so that skipping it does not change the run. */
     void passOver() {
         ties.nextInt();
         lastId++;
     }
 
-    /** Lets the next event happen, if it is due by then; else time moves there and nothing happens. */
+    /** Runs the next event due by the given time. If there is none, advances to that time and returns false. */
     boolean step(long untilNs) {
         Event next = events.peek();
         if (next == null || next.atNs > untilNs) {

@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * One agent's network. Like the production's: handlers are called from inside {@link #poll} only, and only the agent
- * that opened it may use it, which is checked.
+ * One agent's transport. As in production, handlers run only inside {@link #poll}. Use by another agent is a violation.
  */
 final class SimTransport implements Transport {
     private final SimNetwork network;
@@ -42,7 +41,7 @@ final class SimTransport implements Transport {
         return process;
     }
 
-    /** Has something happen in the next poll. */
+    /** Queues a task for the next poll. */
     void post(Runnable task) {
         if (!closed && !process.isDead()) {
             inbox.addLast(task);
@@ -81,7 +80,7 @@ final class SimTransport implements Transport {
         }
     }
 
-    /** Does not wait and does nothing: the agent is stepped again when something comes, or after this time. */
+    /** Returns at once. The agent is stepped again on the next event or after the timeout. */
     @Override
     public void park(long timeoutNs) {
         checkOpen();
@@ -128,7 +127,7 @@ final class SimTransport implements Transport {
         network.unlisten(this);
         List.copyOf(connections).forEach(SimConnection::close);
         while (!inbox.isEmpty()) {
-            // Bytes that came are not handed over any more; what is left are the ends of connections.
+            // Only close notifications are still delivered.
             inbox.removeFirst().run();
         }
         closed = true;

@@ -2,7 +2,7 @@ package io.tidemark.sim;
 
 import org.jspecify.annotations.Nullable;
 
-/** An invariant does not hold. Its first word is the number of the invariant, such as {@code I-03}. */
+/** Thrown when an invariant is violated. The message starts with its id, such as {@code I-03}. */
 final class SimViolation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

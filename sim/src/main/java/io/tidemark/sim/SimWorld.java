@@ -5,7 +5,7 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** What everything simulated shares: time, chance, the trace, and who is being stepped. */
+/** The state that a simulation shares: time, randomness, the trace and the current agent. */
 final class SimWorld {
     private static final long STEP_MIN_NS = 500;
     private static final long EPOCH_START_MS = 1_700_000_000_000L;
@@ -17,11 +17,11 @@ final class SimWorld {
     private final Knobs knobs;
     private SimProcess.@Nullable SimAgent running;
 
-    SimWorld(long seed, Knobs knobs, boolean prints) {
+    SimWorld(long seed, Knobs knobs, boolean traces) {
         scheduler = new SimScheduler(seed ^ 0x5eed0001L);
         random = new SplittableRandom(seed ^ 0x5eed0002L);
         versions = new SplittableRandom(seed ^ 0x5eed000fL);
-        trace = new TraceHash(scheduler, prints);
+        trace = new TraceHash(scheduler, traces);
         this.knobs = knobs;
     }
 
@@ -29,12 +29,12 @@ final class SimWorld {
         return scheduler;
     }
 
-    /** For what happens during the run. Plans made beforehand have chance of their own. */
+    /** Returns the random stream for the run itself. Fault plans have their own. */
     SplittableRandom random() {
         return random;
     }
 
-    /** For what later versions have more, and which process is of one. */
+    /** Returns the random stream for simulating later versions. */
     SplittableRandom versions() {
         return versions;
     }
@@ -47,7 +47,6 @@ final class SimWorld {
         return knobs;
     }
 
-    /** The monotonic clock of a machine; it may go a little fast or slow. */
     NanoClock nanoClock(SimMachine machine) {
         return () -> machine.clockNs(scheduler.nowNs());
     }
@@ -56,7 +55,6 @@ final class SimWorld {
         return () -> EPOCH_START_MS + scheduler.elapsedNs() / 1_000_000L + machine.wallClockOffsetMs;
     }
 
-    /** How long until an agent that has something to do is stepped. */
     long stepDelayNs(SimMachine machine) {
         return (STEP_MIN_NS + random.nextLong(knobs.stepMaxNs())) * machine.slowness;
     }
@@ -65,7 +63,7 @@ final class SimWorld {
         return running;
     }
 
-    /** Notes who is stepped now; gives who was before. */
+    /** Sets the current agent and returns the previous one. */
     SimProcess.@Nullable SimAgent enter(SimProcess.@Nullable SimAgent agent) {
         SimProcess.SimAgent before = running;
         running = agent;

@@ -8,14 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Runs seeds from the command line, and tells what was found. Ends with 0 if no invariant was broken, 1 if one was,
- * with 2 if the arguments are wrong.
+ * Runs seeds or mutants and prints the results. The exit code is 0 on success, 1 if an invariant was violated or a
+ * mutant survived, and 2 for invalid arguments.
  */
 public final class Simulate {
     private static final String USAGE =
@@ -31,12 +32,11 @@ public final class Simulate {
 
     Simulate() {}
 
-    /** Runs the simulator and ends the process with its result. */
     public static void main(String[] arguments) {
         System.exit(run(arguments));
     }
 
-    /** Runs the simulator; gives the code to end with. */
+    /** Runs the simulator and returns the exit code. */
     public static int run(String... arguments) {
         Map<String, String> options = new LinkedHashMap<>();
         List<String> words = new ArrayList<>(Arrays.asList(arguments));
@@ -47,7 +47,7 @@ public final class Simulate {
             } else if (VALUES.contains(word) && !words.isEmpty()) {
                 options.put(word, words.remove(0));
             } else {
-                Output.line(USAGE + "; not understood: " + word);
+                Output.line(USAGE + "; unknown argument: " + word);
                 return 2;
             }
         }
@@ -55,7 +55,7 @@ public final class Simulate {
             long seed = Long.parseLong(options.getOrDefault("--seed", Long.toString(freshSeed())));
             int seeds = Integer.parseInt(options.getOrDefault("--seeds", "1"));
             if (seeds < 1) {
-                Output.line(USAGE + "; at least one seed is run: --seeds " + seeds);
+                Output.line(USAGE + "; the number of seeds must be at least 1: --seeds " + seeds);
                 return 2;
             }
             String mutant = options.get("--mutant");
@@ -74,37 +74,52 @@ public final class Simulate {
     }
 
     private static int runMutants(String name, long firstSeed) {
-        int tried = 0;
-        int killed = 0;
-        for (Mutant mutant : Mutants.all()) {
-            if (name.equals("all") || name.equals(mutant.name())) {
-                MutantReport report = MutantReport.of(mutant, firstSeed < 0 ? mutant.seed() : firstSeed);
-                Output.line(report.toString());
-                tried++;
-                killed += report.isKilled() ? 1 : 0;
-            }
-        }
-        if (tried == 0) {
-            Output.line("no such mutant: " + name + "; there are:");
+        List<Mutant> mutants = Mutants.all().stream()
+                .filter(mutant -> name.equals("all") || name.equals(mutant.name()))
+                .toList();
+        if (mutants.isEmpty()) {
+            Output.line("unknown mutant: " + name + "; available mutants:");
             Mutants.all().forEach(mutant -> Output.line("  " + mutant.name()));
             return 2;
         }
-        Output.line("mutants " + tried + ", killed " + killed);
-        return tried == killed ? 0 : 1;
+        ExecutorService executor =
+                Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
+        try {
+            List<CompletableFuture<Boolean>> runs = mutants.stream()
+                    .map(mutant -> CompletableFuture.supplyAsync(() -> isKilled(mutant, firstSeed), executor))
+                    .toList();
+            long killed = runs.stream().filter(CompletableFuture::join).count();
+            Output.line("mutants " + mutants.size() + ", killed " + killed);
+            return killed == mutants.size() ? 0 : 1;
+        } finally {
+            executor.shutdownNow();
+        }
     }
 
-    /** Runs seeds, and prints what came of them; gives 0 if all passed. */
-    int runAll(long first, int count, boolean prints, boolean shrinks) {
+    /** Runs a mutant and prints the result. A negative seed selects the recorded one. */
+    private static boolean isKilled(Mutant mutant, long firstSeed) {
+        try {
+            MutantReport report = MutantReport.of(mutant, firstSeed < 0 ? mutant.seed() : firstSeed);
+            Output.line(report.toString());
+            return report.isKilled();
+        } catch (SimViolation | IllegalStateException e) {
+            Output.line("NOT killed: " + mutant.name() + "; " + e.getMessage());
+            return false;
+        }
+    }
+
+    /** Runs consecutive seeds and returns the exit code. */
+    int runAll(long first, int count, boolean traces, boolean shrinks) {
         Output.line("simulating: seeds=" + first + ".." + (first + count - 1) + ", commit=" + COMMIT
                 + "; replay one with: ./tidemark simulate --seed S --trace");
         int before = results.size();
-        int threads = prints ? 1 : Math.min(count, Runtime.getRuntime().availableProcessors());
+        int threads = traces ? 1 : Math.min(count, Runtime.getRuntime().availableProcessors());
         ExecutorService executor = Executors.newFixedThreadPool(Math.max(1, threads));
         try {
             List<Future<SimResult>> runs = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 long seed = first + i;
-                runs.add(executor.submit(() -> runOne(seed, prints, shrinks)));
+                runs.add(executor.submit(() -> runOne(seed, traces, shrinks)));
             }
             for (Future<SimResult> run : runs) {
                 take(run.get());
@@ -113,7 +128,7 @@ public final class Simulate {
             Thread.currentThread().interrupt();
             Output.line("interrupted");
         } catch (ExecutionException thrown) {
-            throw new IllegalStateException("a run could not be made", thrown);
+            throw new IllegalStateException("a simulation threw an exception", thrown);
         } finally {
             executor.shutdownNow();
         }
@@ -121,9 +136,8 @@ public final class Simulate {
         return failures.isEmpty() && results.size() == before + count ? 0 : 1;
     }
 
-    /** A run has a thread to itself; what failed is shortened there too. */
-    private static SimResult runOne(long seed, boolean prints, boolean shrinks) {
-        SimRun run = SimRun.of(seed, prints);
+    private static SimResult runOne(long seed, boolean traces, boolean shrinks) {
+        SimRun run = SimRun.of(seed, traces);
         SimResult result = run.run();
         return shrinks ? Shrinker.shrink(run, result) : result;
     }
@@ -137,7 +151,6 @@ public final class Simulate {
         }
     }
 
-    /** Everything that whoever looks for the cause needs. */
     static void report(SimResult result, Knobs knobs) {
         Output.line("");
         Output.line("FAILED " + result.violation());
@@ -163,13 +176,13 @@ public final class Simulate {
         }
     }
 
-    /** How many of the runs say something. */
+    /** Returns the number of runs that count towards coverage. */
     long counting() {
         return results.stream().filter(SimResult::counts).count();
     }
 
     private void summarize() {
-        int givenUp = 0;
+        int unclean = 0;
         long steps = 0;
         long hash = 0;
         int[] acks = new int[results.size()];
@@ -177,7 +190,7 @@ public final class Simulate {
         int[] kinds = new int[results.size()];
         for (int i = 0; i < results.size(); i++) {
             SimResult result = results.get(i);
-            givenUp += result.recordsGivenUp() ? 1 : 0;
+            unclean += result.uncleanElection() ? 1 : 0;
             steps += result.steps();
             hash = hash * 31 + result.hash();
             acks[i] = result.acks();
@@ -185,7 +198,7 @@ public final class Simulate {
             kinds[i] = result.faultKinds().size();
         }
         Output.line("");
-        Output.line("runs " + results.size() + ", counting " + counting() + ", records given up " + givenUp
+        Output.line("runs " + results.size() + ", counting " + counting() + ", with unclean election " + unclean
                 + ", steps " + steps + ", trace " + Long.toHexString(hash) + ", failed " + failures.size() + " "
                 + failures);
         Output.line("  acks per run           " + distribution(acks));
@@ -205,7 +218,6 @@ public final class Simulate {
         neverReached().forEach(wanted -> Output.line("     never  " + wanted));
     }
 
-    /** The rare states that no run reached. */
     List<String> neverReached() {
         return Arrays.stream(Sometimes.WANTED)
                 .filter(wanted -> !sometimes.containsKey(wanted))

@@ -5,17 +5,16 @@ import io.tidemark.pipeline.LaneLimits;
 import java.util.SplittableRandom;
 
 /**
- * How much a broker takes at once. Where that is little, rings and buffers are full all the time, and whoever waits for
- * room in a circle waits for ever (R-01).
+ * A broker's buffer sizes. Small ones keep rings and buffers full, which exposes deadlocks (R-01).
  *
- * @param ring events that fit into the ring of a lane
- * @param fetchBytes what a follower asks for at once
- * @param indexBytes bytes of log between two entries of an index
+ * @param ring the capacity of a lane's ring, in events
+ * @param fetchBytes the size of a follower's fetch
+ * @param indexBytes the index interval
  */
 record Sizes(int ring, int fetchBytes, int indexBytes) {
     static final Sizes USUAL = new Sizes(LaneLimits.RING_SIZE, 1024 * 1024, 4096);
 
-    /** Few seeds have unusual sizes, and by this salt none that a test names: those stay the runs that they were. */
+    /** Chosen so that the regression seeds keep the default sizes. */
     private static final long SALT = 0x5eed1ba4L;
 
     static Sizes of(long seed) {
@@ -28,7 +27,6 @@ record Sizes(int ring, int fetchBytes, int indexBytes) {
         return new Sizes(ring, fetchBytes, 1 << random.nextInt(13));
     }
 
-    /** What may wait in a lane. */
     LaneLimits limits() {
         return ring == LaneLimits.RING_SIZE
                 ? LaneLimits.defaults()
@@ -41,7 +39,6 @@ record Sizes(int ring, int fetchBytes, int indexBytes) {
                         LaneLimits.CONNECTIONS_MAX);
     }
 
-    /** How followers fetch. */
     FetchConfig fetch() {
         FetchConfig usual = FetchConfig.defaults();
         return new FetchConfig(

@@ -11,53 +11,51 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * I-16: a request that was made for another epoch than the one in which a broker has the partition, or by an earlier
- * process than the one that its leader knows, changes nothing of it. Reads the messages by itself, as PROTOCOL.md
- * describes them, and tells the oracle of each fetch.
+ * Checks I-16: a request with the wrong leader epoch or a superseded incarnation does not change the partition. Parses
+ * messages independently, following docs/PROTOCOL.md, and reports each fetch to the oracle.
  */
 final class StaleRequests {
-    /** Seeds hardly ever draw it: a story of SimIsrScenarioTest reaches it. */
+    /** Seeds rarely reach this; {@link IsrScenarios} does. */
     static final String EARLIER_PROCESS = "fetch of an earlier process";
 
     private static final int PRODUCE = 3;
     private static final int FETCH = 5;
     private static final int MESSAGE_HEADER = 8;
     private static final int GROUP_HEADER = 4;
-    /** Producers go by whoever leads. */
     private static final int ANY_EPOCH = -1;
 
-    /** Where a produce request names its partition; a fetch request does at the beginning of each entry. */
+    /** The position of the partition in a produce request. A fetch entry starts with it. */
     private static final int PRODUCED_AT = 8;
 
-    /** Where a fetch request names its sender, and an entry of it the next offset that is wanted. */
+    /** The position of the sender in a fetch request. */
     private static final int FETCHED_BY = 8;
 
     private static final int FETCHED_AT = 24;
 
-    /** A partition that a request was wrong about, what was wrong, and what a lane knew of the partition before. */
+    /** A partition named by a stale request, with the hash of its state before the request. */
     private record Standing(LaneAgent lane, long high, long low, int partition, String state, String why, long before) {
         private long now() {
             return StateHash.of(LaneView.state(lane, high, low, partition));
         }
     }
 
-    private final SimBroker.BrokerProcess life;
+    private final SimBroker.BrokerProcess process;
     private final DirectBuffer buffer;
     private final List<Standing> standings = new ArrayList<>();
 
-    private StaleRequests(SimBroker.BrokerProcess life, DirectBuffer buffer) {
-        this.life = life;
+    private StaleRequests(SimBroker.BrokerProcess process, DirectBuffer buffer) {
+        this.process = process;
         this.buffer = buffer;
     }
 
-    /** Has a process take a message, and compares what must not change by it. */
-    static void judge(SimProcess process, Frame frame, Runnable taking) {
+    /** Delivers a frame, and checks that its stale entries changed nothing. */
+    static void check(SimProcess receiver, Frame frame, Runnable taking) {
         int template = frame.templateId();
-        if (!(process instanceof SimBroker.BrokerProcess life) || (template != PRODUCE && template != FETCH)) {
+        if (!(receiver instanceof SimBroker.BrokerProcess process) || (template != PRODUCE && template != FETCH)) {
             taking.run();
             return;
         }
-        StaleRequests stale = new StaleRequests(life, frame.buffer());
+        StaleRequests stale = new StaleRequests(process, frame.buffer());
         stale.look(template, frame.headerIndex());
         taking.run();
         stale.compare(template);
@@ -66,7 +64,7 @@ final class StaleRequests {
     private void look(int template, int index) {
         int block = index + MESSAGE_HEADER;
         if (template == PRODUCE) {
-            note(block + PRODUCED_AT, null);
+            readEntry(block + PRODUCED_AT, null);
             return;
         }
         int group = block + unsignedShort(index);
@@ -76,19 +74,19 @@ final class StaleRequests {
                 new SeenRecord.Member(number(block + FETCHED_BY), longNumber(block + FETCHED_BY + Integer.BYTES));
         for (int i = 0; i < entries; i++) {
             int at = group + GROUP_HEADER + i * entryLength;
-            note(at, follower);
+            readEntry(at, follower);
             UUID topicId = new UUID(longNumber(at), longNumber(at + 8));
-            life.oracle().onFetch(follower, topicId, number(at + 16), number(at + 20), longNumber(at + FETCHED_AT));
+            process.oracle().onFetch(follower, topicId, number(at + 16), number(at + 20), longNumber(at + FETCHED_AT));
         }
     }
 
-    /** Topic id, number and leader epoch stand side by side. */
-    private void note(int at, SeenRecord.@Nullable Member follower) {
+    /** The topic id, partition and leader epoch are adjacent. */
+    private void readEntry(int at, SeenRecord.@Nullable Member follower) {
         long high = longNumber(at);
         long low = longNumber(at + 8);
         int partition = number(at + 16);
         int asked = number(at + 20);
-        for (LaneAgent lane : life.broker.lanes()) {
+        for (LaneAgent lane : process.broker.lanes()) {
             int epoch = LaneView.epochOf(lane, high, low, partition);
             String state = "";
             String why = "";
@@ -111,14 +109,14 @@ final class StaleRequests {
 
     private void compare(int template) {
         for (Standing standing : standings) {
-            life.oracle().sometimes().reached(standing.state);
-            if (!life.isDead() && standing.now() != standing.before) {
-                // Thrown here it would pass for a failure of the broker.
-                life.oracle()
+            process.oracle().sometimes().reached(standing.state);
+            if (!process.isDead() && standing.now() != standing.before) {
+                // If thrown here, the violation would look like a broker failure.
+                process.oracle()
                         .failLater(new SimViolation(
                                 "I-16",
                                 (template == PRODUCE ? "a produce" : "a fetch") + " request changed a partition, but "
-                                        + standing.why + ": " + life.name + ", partition=" + standing.partition));
+                                        + standing.why + ": " + process.name + ", partition=" + standing.partition));
             }
         }
     }

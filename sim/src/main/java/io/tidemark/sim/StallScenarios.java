@@ -3,28 +3,28 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
-/** A thread of a broker ends, waits or throws while the others go on: the broker may not look alive then. */
+/** One broker thread ends, stalls or throws. The broker must not continue to appear healthy. */
 final class StallScenarios {
-    // R-02, F18, R=3, minIsr=2: the disk of the leader does not answer a force for a minute. Its lane goes on.
-    void shouldHandOverWhatALeaderCannotForce() {
-        try (Scenario scenario = Scenario.forced(3, 3, 2)) {
+    // R-02, F18: an fsync on the leader blocks for a minute while its lane keeps running.
+    void shouldResignWhenAnFsyncStalls() {
+        try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(3);
-            scenario.life(a).stallForces(60 * Scenario.SECOND_NS);
+            scenario.process(a).stallForces(60 * Scenario.SECOND_NS);
             scenario.commit(1);
-            assertTrue(scenario.leader() != a, "it was acknowledged without a force");
-            assertEquals(1, scenario.life(a).broker.counters().get("lane.stalls"));
+            assertTrue(scenario.leader() != a, "it was acknowledged without an fsync");
+            assertEquals(1, scenario.process(a).broker.counters().get("lane.stalls"));
             scenario.awaitInSync(a, true);
             scenario.end();
         }
     }
 
-    // R-02, R=3, minIsr=2: one of two lanes ends, and nobody is told. The port, which is the other's, answers on.
-    void shouldHandOverWhatALaneLedThatHasEnded() {
+    // one of two lanes ends silently. The other still accepts connections.
+    void shouldResignWhenALaneEnds() {
         try (Scenario scenario = Scenario.spread(3, 4, 3, 2)) {
             SimBroker a = scenario.cluster.broker(1);
             commitEverywhere(scenario);
-            scenario.life(a).endLane(1);
+            scenario.process(a).endLane(1);
             scenario.await("others lead everything", () -> leads(scenario, a) == 0);
             commitEverywhere(scenario);
             scenario.kill(a);
@@ -33,7 +33,7 @@ final class StallScenarios {
         }
     }
 
-    // R-02, R=3, minIsr=2: a broker is registered at this moment, and its conductor stands still before it knows that.
+    // the conductor stalls before it receives the reply to its registration.
     void shouldNotStayRegisteredWhenTheConductorStopsAsItRegisters() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             SimBroker a = scenario.leader();
@@ -41,9 +41,9 @@ final class StallScenarios {
             scenario.await("the end of its registration", () -> !isRegistered(scenario, a));
             scenario.start(a);
             scenario.stepUntil("its next registration", () -> isRegistered(scenario, a));
-            scenario.life(a).stallConductor(600 * Scenario.SECOND_NS);
+            scenario.process(a).stallConductor(600 * Scenario.SECOND_NS);
             scenario.await("the end of that one", () -> !isRegistered(scenario, a));
-            scenario.life(a).resume();
+            scenario.process(a).resume();
             scenario.awaitInSync(a, true);
             scenario.end();
         }
@@ -53,19 +53,19 @@ final class StallScenarios {
         return scenario.cluster.oracle().registered().containsKey(broker.id);
     }
 
-    // PL-02, R=3, minIsr=2, four partitions: a stage throws once in one of two lanes. Others lead all that the broker
-    // led, on its other lane too, and every partition commits. The broker stays away until it is started again.
+    // PL-02: a stage throws in one of two lanes. The broker hands over the partitions of both, and stays out until it
+    // is restarted.
     void shouldCommitOnAllPartitionsAfterAStageThrew() {
         try (Scenario scenario = Scenario.spread(3, 4, 3, 2)) {
             SimBroker a = scenario.cluster.broker(1);
-            SimBroker.BrokerProcess life = scenario.life(a);
-            assertEquals(2, life.broker.lanes().size());
+            SimBroker.BrokerProcess process = scenario.process(a);
+            assertEquals(2, process.broker.lanes().size());
             commitEverywhere(scenario);
-            life.failLane(1);
+            process.failLane(1);
             scenario.await("others lead everything", () -> leads(scenario, a) == 0);
             commitEverywhere(scenario);
-            assertEquals(1, life.broker.counters().get("broker.failed"));
-            assertTrue(a.hasGivenUp() && !isRegistered(scenario, a));
+            assertEquals(1, process.broker.counters().get("broker.failed"));
+            assertTrue(a.hasFailed() && !isRegistered(scenario, a));
             scenario.kill(a);
             scenario.restart(a);
             scenario.end();

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a coordination service meets in a large or badly kept cluster: too many calls, many partitions, and people. */
+/** Faults of a large or badly run cluster: throttling, many partitions and manual edits to the store. */
 final class StoreFaults implements FaultFamily {
     private static final String HERD = "herd";
     private static final int HERD_PARTITIONS = 40;
@@ -27,11 +27,11 @@ final class StoreFaults implements FaultFamily {
     }
 
     @Override
-    public boolean strike(Fault fault, SimBroker broker) {
+    public boolean inject(Fault fault, SimBroker broker) {
         switch (fault.kind()) {
-            case REFUSE_CALLS -> {
-                SimBroker.BrokerProcess life = broker.life();
-                if (life == null || life.isPaused()) {
+            case THROTTLE_CALLS -> {
+                SimBroker.BrokerProcess process = broker.process();
+                if (process == null || process.isPaused()) {
                     return false;
                 }
                 int calls = 1 + fault.number() % 40;
@@ -39,13 +39,13 @@ final class StoreFaults implements FaultFamily {
                     cluster.store()
                             .faults()
                             .failNext(
-                                    life.coordination.inner(),
+                                    process.coordination.inner(),
                                     new ConnectionLostException("injected: too many calls at once"));
                 }
-                nemesis.reached("calls refused by the service");
+                nemesis.reached("coordination requests throttled");
             }
             case HERD -> {
-                if (cluster.oracle().admin().lives(HERD)) {
+                if (cluster.oracle().admin().exists(HERD)) {
                     return false;
                 }
                 Knobs knobs = cluster.world().knobs();
@@ -92,7 +92,7 @@ final class StoreFaults implements FaultFamily {
         });
     }
 
-    /** The store in memory answers at once. */
+    /** The in-memory store replies synchronously. */
     private Optional<Entry> read(Key key) {
         return person().get(key, ReadMode.LINEARIZABLE).toCompletableFuture().join();
     }

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Finds batches in the files of a log, beside the classes that wrote them. */
+/** Locates and corrupts batches in segment files, independently of the log implementation. */
 final class StoredBatches {
     private static final int LENGTH_AT = 8;
     private static final int LAST_DELTA_AT = 23;
@@ -19,7 +19,7 @@ final class StoredBatches {
 
     private StoredBatches() {}
 
-    /** The first offsets of a log's segments, in order; none if there is no such folder. */
+    /** Returns the segments' base offsets in order; empty if the directory is missing. */
     static List<Long> bases(FileSystem files, Path log) {
         List<Long> bases = new ArrayList<>();
         try {
@@ -30,27 +30,27 @@ final class StoredBatches {
                 }
             }
         } catch (IOException failed) {
-            throw new IllegalStateException("a log cannot be listed: folder=" + log, failed);
+            throw new IllegalStateException("a log cannot be listed: directory=" + log, failed);
         }
         Collections.sort(bases);
         return bases;
     }
 
     /** Changes a bit in the last byte of the batch that holds an offset. */
-    static void corruption(FileSystem files, Path log, long offset) {
+    static void corrupt(FileSystem files, Path log, long offset) {
         try {
             for (Path path : files.list(log)) {
-                if (String.valueOf(path.getFileName()).endsWith(".log") && damageIn(files, path, offset)) {
+                if (String.valueOf(path.getFileName()).endsWith(".log") && corruptionIn(files, path, offset)) {
                     return;
                 }
             }
         } catch (IOException failed) {
-            throw new IllegalStateException("a log cannot be damaged: folder=" + log, failed);
+            throw new IllegalStateException("a log cannot be corrupted: directory=" + log, failed);
         }
-        throw new IllegalStateException("no such batch: folder=" + log + ", offset=" + offset);
+        throw new IllegalStateException("no such batch: directory=" + log + ", offset=" + offset);
     }
 
-    private static boolean damageIn(FileSystem files, Path path, long offset) throws IOException {
+    private static boolean corruptionIn(FileSystem files, Path path, long offset) throws IOException {
         try (FileHandle file = files.open(path, OpenMode.WRITE)) {
             ByteBuffer content = ByteBuffer.allocate((int) file.size());
             file.read(content, 0);

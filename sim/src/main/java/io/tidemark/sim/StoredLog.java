@@ -13,9 +13,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one replica as its files have it: read by docs/FORMAT.md, and by none of the classes that wrote it. It
- * remembers where the last batch ended, so that a step costs what is new. Whoever knows that the log was truncated or
- * opened again lets it {@link #forget}.
+ * Reads a replica's segment files following docs/FORMAT.md, independently of the log implementation. Reads are
+ * incremental, so call {@link #forget} after the log is truncated or reopened.
  */
 final class StoredLog {
     private static final int LENGTH_AT = 8;
@@ -28,26 +27,24 @@ final class StoredLog {
 
     private final SimBroker broker;
     private final int partition;
-    /** Where a copy of the log stands that is read instead, null for the log itself. */
+    /** A copy to read instead of the log, or null. */
     private final @Nullable Path copy;
 
     private final CRC32C checksum = new CRC32C();
     private ByteBuffer bytes = ByteBuffer.allocate(1 << 12);
     private UnsafeBuffer buffer = new UnsafeBuffer(bytes);
-    /** The segment that is read, null if none is. */
     private @Nullable FileHandle file;
 
-    /** First offsets of the segments that are known. */
     private List<Long> bases = List.of();
 
     private long segmentBase;
-    /** Base of the segment behind it, the greatest number if there was none. */
+    /** The next segment's base offset, or {@code Long.MAX_VALUE}. */
     private long segmentEnd;
 
     private int position;
-    /** Exclusive end of what was read. */
+    /** The offset after the last batch read. */
     private long end;
-    /** First offset of a batch whose checksum is wrong, of those read last; -1 if there is none. */
+    /** The base offset of a batch with a bad checksum in the last read, or -1. */
     private long corruptOffset;
 
     StoredLog(SimBroker broker, int partition, @Nullable Path copy) {
@@ -56,12 +53,11 @@ final class StoredLog {
         this.copy = copy;
     }
 
-    /** The files have changed, not only grown. */
     void forget() {
         file = null;
     }
 
-    /** Reads what the log has appended; all of it must be there, and undamaged. */
+    /** Reads a range that must be complete and have valid checksums. */
     List<SeenBatch> readNew(long from, long to) {
         List<SeenBatch> all = read(from, to);
         if (corruptOffset >= 0) {
@@ -70,7 +66,7 @@ final class StoredLog {
         return all;
     }
 
-    /** Reads a range that the log says it has; all of it must be there. */
+    /** Reads a range that must be complete. */
     List<SeenBatch> read(long from, long to) {
         List<SeenBatch> all = find(from, to);
         if (from < to && end != to) {
@@ -84,7 +80,7 @@ final class StoredLog {
                 + ", segment=" + segmentBase + ", position=" + position;
     }
 
-    /** Gives what is there of a range: whole batches, from the one that holds its first offset on. */
+    /** Returns the whole batches that exist in a range, starting with the one that contains {@code from}. */
     List<SeenBatch> find(long from, long to) {
         List<SeenBatch> all = new ArrayList<>();
         corruptOffset = -1;
@@ -116,13 +112,13 @@ final class StoredLog {
         return copy != null ? copy : broker.logDirectory(partition);
     }
 
-    /** How many of the segments begin at an offset or below. */
+    /** Counts the segments that start at or below the offset. */
     private int countUpTo(long offset) {
         int place = Collections.binarySearch(bases, offset);
         return place < 0 ? -place - 1 : place + 1;
     }
 
-    /** Goes to the beginning of a segment; false if there is none. */
+    /** Moves to the start of a segment; returns false if it does not exist. */
     private boolean enter(int number) throws IOException {
         if (number == bases.size()) {
             return false;
@@ -134,7 +130,7 @@ final class StoredLog {
         return true;
     }
 
-    /** Goes to the next batch, in this segment or behind it; false if there is none. */
+    /** Moves to the next batch, across segments; returns false at the end. */
     private boolean findBatch() throws IOException {
         while (!isAtBatch()) {
             if (countUpTo(segmentBase) == bases.size()) {
@@ -147,7 +143,7 @@ final class StoredLog {
         return true;
     }
 
-    /** Whether a batch begins here that counts: those that a truncation took may still be there. */
+    /** Ignores truncated batches, which may still be in the file. */
     private boolean isAtBatch() throws IOException {
         FileHandle open = file;
         return open != null
@@ -173,7 +169,7 @@ final class StoredLog {
         }
         FileHandle open = file;
         if (open == null || open.read(bytes.clear().limit(size), position) < size) {
-            throw new SimViolation("D-01", "a batch lacks its end: " + text(end, end));
+            throw new SimViolation("D-01", "a batch is incomplete: " + text(end, end));
         }
         checksum.reset();
         checksum.update(bytes.position(CHECKED_FROM));

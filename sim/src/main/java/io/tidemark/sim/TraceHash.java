@@ -4,12 +4,12 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** A running hash of everything that happened; two runs of one seed have the same. Optionally keeps the last lines. */
+/** A running hash of all events, which must be equal for two runs of a seed. Also keeps the latest trace lines. */
 final class TraceHash {
     private static final long PRIME = 0x100000001b3L;
     private static final int LINES_MAX = 400;
 
-    /** Written out when somebody asks for it: hardly any run is looked at. */
+    /** Formatted lazily, because few traces are printed. */
     private record Line(long elapsedNs, String text) {
         @Override
         public String toString() {
@@ -19,12 +19,12 @@ final class TraceHash {
 
     private final SimScheduler scheduler;
     private final Deque<Line> lines = new ArrayDeque<>();
-    private final boolean prints;
+    private final boolean traces;
     private long hash = 0xcbf29ce484222325L;
 
-    TraceHash(SimScheduler scheduler, boolean prints) {
+    TraceHash(SimScheduler scheduler, boolean traces) {
         this.scheduler = scheduler;
-        this.prints = prints;
+        this.traces = traces;
     }
 
     void mix(long value) {
@@ -36,7 +36,6 @@ final class TraceHash {
         mix(text.hashCode());
     }
 
-    /** Something that people who look for a cause want to see. */
     void line(String text) {
         mix(scheduler.nowNs());
         mix(text);
@@ -45,12 +44,11 @@ final class TraceHash {
         if (lines.size() > LINES_MAX) {
             lines.removeFirst();
         }
-        if (prints) {
+        if (traces) {
             Output.line(line.toString());
         }
     }
 
-    /** The last lines, oldest first. */
     List<String> lines() {
         return lines.stream().map(Line::toString).toList();
     }

@@ -1,8 +1,9 @@
 /**
- * A whole cluster in one thread: the production classes of brokers and clients on virtual time, a network, disks and a
- * coordination service that fail by a seed, and an oracle that judges every step. Entry class: {@link
- * io.tidemark.sim.SimCluster}; {@link io.tidemark.sim.SimRun} runs one seed with its load and its faults, {@link
- * io.tidemark.sim.Simulate} is the command line. Everything is owned by the one thread that steps it.
+ * Deterministic simulation of a cluster: production brokers and clients on one thread, with seeded faults and an oracle
+ * that checks every step. {@code SimCluster} builds the cluster, {@code SimRun} runs a seed, {@code Scenarios} lists
+ * the scripted runs, and {@link io.tidemark.sim.Simulate} is the entry point.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.sim;

@@ -8,9 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The simulated cluster itself: it works without faults, and a seed is a run. */
+/** Checks that the simulated cluster works without faults and is deterministic. */
 class SimClusterTest {
-    // 3 brokers and a client in one thread, no faults: everything is stored, read and the same everywhere.
     @Test
     void shouldCommitAndReadEverythingWithoutFaults() {
         SimResult result = new SimRun(1, Knobs.plain(), List.of(), false).run();
@@ -20,8 +19,7 @@ class SimClusterTest {
         assertEquals(0, result.leaderChanges());
     }
 
-    // A seed is the same run in another process, whatever order that gives to sets and whatever its clock says.
-    // Seed 26 has a lost answer to an election, which was once tried again by a clock that nobody passed in.
+    // Another JVM has different hash orders and clocks. Seed 26 was chosen to cover the retry of an election.
     @Test
     void shouldGiveTheSameTraceInAnotherProcess() throws Exception {
         Process process = new ProcessBuilder(
@@ -44,7 +42,6 @@ class SimClusterTest {
         assertTrue(output.contains(trace), () -> "wanted=" + trace + ", output=" + output);
     }
 
-    // Two runs of one seed are one run; another seed is another.
     @Test
     void shouldGiveTheSameTraceForTheSameSeed() {
         SimResult first = SimRun.of(7, false).run();

@@ -23,13 +23,12 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** A client without a thread: the production's agent and what it drives, for somebody to step. Nothing here blocks. */
+/** The simulator's entry point to the client: an agent that the caller starts and steps. No method blocks. */
 public final class SteppedClient {
     private final ClientAgent agent;
     private final ClientConfig config;
     private final NanoClock clock;
 
-    /** An agent that was not started. */
     public SteppedClient(
             String bootstrap, ClientConfig config, TransportFactory transports, NanoClock clock, EpochClock epoch) {
         this.config = config;
@@ -37,17 +36,16 @@ public final class SteppedClient {
         agent = new ClientAgent(HostPort.parse(bootstrap), config, transports, new ClientAgent.Clocks(clock, epoch));
     }
 
-    /** The agent to step. */
     public Agent agent() {
         return agent;
     }
 
-    /** What the agent's runner does when there was nothing to do. */
+    /** Runs the agent's idle strategy. */
     public void park() {
         agent.idle(0);
     }
 
-    /** Asks for a topic; ends with whether it is there, or with why that is not known. */
+    /** Completes with true once the topic exists. */
     public CompletableFuture<Boolean> createTopic(
             String name, int partitions, int replicationFactor, int minIsr, boolean fsynced) {
         NewTopic topic = NewTopic.builder(name)
@@ -60,42 +58,34 @@ public final class SteppedClient {
                 .thenApply(answer -> true);
     }
 
-    /** Asks for a topic to be deleted. */
     public CompletableFuture<AdminReply> deleteTopic(String name) {
         return ask(AdminRequests.deleteTopic(name, Optional.empty(), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
     }
 
-    /** Asks for a topic to be deleted, if it has this id. */
     public CompletableFuture<AdminReply> deleteTopic(String name, UUID topicId) {
         return ask(AdminRequests.deleteTopic(name, Optional.of(topicId), timeoutMs()), ErrorCode.UNKNOWN_TOPIC);
     }
 
-    /** Asks for more partitions. */
     public CompletableFuture<AdminReply> addPartitions(String name, int total) {
         return ask(AdminRequests.addPartitions(name, total, List.of(), timeoutMs()), ErrorCode.NO_CHANGE);
     }
 
-    /** Asks for another configuration. */
     public CompletableFuture<AdminReply> alterTopic(String name, Map<String, String> changes) {
         return ask(AdminRequests.alterTopic(name, changes, timeoutMs()), ErrorCode.NO_CHANGE);
     }
 
-    /** Asks for other replicas of a partition. */
     public CompletableFuture<AdminReply> reassign(String name, int partition, List<Integer> brokers) {
         return partitions(AdminOperation.REASSIGN, new AdminCommand.Target(name, partition, brokers));
     }
 
-    /** Asks for all moves of a topic to be undone. */
     public CompletableFuture<AdminReply> cancelReassignments(String name) {
         return partitions(AdminOperation.CANCEL_REASSIGNMENT, whole(name));
     }
 
-    /** Asks for the preferred leaders of a topic. */
     public CompletableFuture<AdminReply> electPreferred(String name) {
         return partitions(AdminOperation.ELECT_PREFERRED, whole(name));
     }
 
-    /** Asks for leaders that may lack committed records, where nobody else can lead. */
     public CompletableFuture<AdminReply> electUnclean(String name) {
         return partitions(AdminOperation.ELECT_UNCLEAN, whole(name));
     }
@@ -124,7 +114,7 @@ public final class SteppedClient {
         return call.result();
     }
 
-    /** Keeps a topic's leaders known from now on, and asks for them at once. */
+    /** Starts tracking a topic's metadata and refreshes it. */
     public void follow(String topic) {
         Metadata metadata = agent.started().join().metadata();
         agent.execute(() -> {
@@ -133,13 +123,12 @@ public final class SteppedClient {
         });
     }
 
-    /** The partitions of a topic, or null as long as the client does not know it. */
+    /** Returns null until the client has the topic's metadata. */
     public @Nullable List<PartitionDescription> partitions(String topic) {
         TopicDescription known = agent.view().topic(topic);
         return known == null ? null : known.partitions();
     }
 
-    /** A producer that is driven by this client. */
     public Producer producer(ProducerConfig producerConfig) {
         ClientProducer producer =
                 new ClientProducer(producerConfig, agent.started().join());
@@ -147,7 +136,6 @@ public final class SteppedClient {
         return producer;
     }
 
-    /** A consumer that is driven by this client. */
     public Consumer consumer(ConsumerConfig consumerConfig) {
         ClientConsumer consumer =
                 new ClientConsumer(consumerConfig, agent.started().join());

@@ -26,19 +26,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's file system, with failures. The files are real ones and the mappings are the production's own, unless
- * others are given; what is modelled beside them is what a power failure would leave ({@link PowerImage}).
+ * A file system that injects faults into another, by default the real one, and models what a power failure would leave.
  *
- * <p>Failures: a call of a kind, or any changing call, fails once ({@link #failNth}, {@link #failAt}), or all of a kind
- * fail until {@link #heal()} ({@link #failAll}); there is no space ({@link #fillDisk}); everything stops at a chosen
- * call ({@link #crashAt}), a write in the middle of its bytes; the system reads and writes a part of what it is asked
- * to ({@link #transferParts}), which must change nothing. A failed write leaves a part of its bytes. After a
- * failed force the pages are clean but not durable: only what is stored anew into them is made durable by a later one.
- * An {@link Error} given as failure stands for the fault of a mapping, which the JVM throws later than the store that
- * caused it, and outside of the class that touched the mapping.
+ * <p>A call can fail once ({@link #failNth}, {@link #failAt}) or until {@link #heal()} ({@link #failAll}, {@link
+ * #fillDisk}). The process can crash in any mutating call ({@link #crashAt}), and reads and writes can be short ({@link
+ * #transferParts}). A failed write leaves some of its bytes. After a failed fsync, pages are clean but not durable
+ * until they are written again. An injected {@link Error} represents a fault in a mapping, which the JVM throws
+ * asynchronously, outside the class that caused it.
  *
- * <p>Everything that is chosen comes from the seed; there are no threads and no clocks, and the machine's disk is never
- * forced. Any thread.
+ * <p>All choices come from the seed, and the real disk is never synced. Thread-safe.
  */
 public final class FaultyFileSystem implements FileSystem {
     /** Kinds of calls. */
@@ -56,8 +52,8 @@ public final class FaultyFileSystem implements FileSystem {
         CREATE_DIRECTORY
     }
 
-    /** Calls that change nothing: they are not counted as steps. */
-    private static final EnumSet<Call> LOOKS = EnumSet.of(Call.READ, Call.LIST);
+    /** Read-only calls, which do not count as steps. */
+    private static final EnumSet<Call> READ_ONLY_CALLS = EnumSet.of(Call.READ, Call.LIST);
 
     /** Every call fails with this after the crash. */
     public static final class CrashedException extends IOException {
@@ -68,7 +64,7 @@ public final class FaultyFileSystem implements FileSystem {
         }
     }
 
-    /** A failure to come: counts the calls that fit down to 0. */
+    /** A pending failure, which counts matching calls down to zero. */
     private static final class Fault {
         final EnumSet<Call> calls;
         final Predicate<Path> files;
@@ -105,24 +101,20 @@ public final class FaultyFileSystem implements FileSystem {
     private long calls;
     private long crashAt = Long.MAX_VALUE;
 
-    /** Ids of folders are the machine's random ones; all else is as with seed 0. */
+    /** Uses seed 0, but random directory ids. */
     public FaultyFileSystem() {
         this(new SystemFileSystem(), OptionalLong.empty());
     }
 
-    /** The same over other files than the machine's. */
     public FaultyFileSystem(FileSystem real) {
         this(real, OptionalLong.empty());
     }
 
-    /**
-     * Chooses from a seed: how much of a failed write is there, what a failed force got to the disk, ids of folders.
-     */
+    /** The seed determines directory ids and how much of a failed write or fsync takes effect. */
     public FaultyFileSystem(long seed) {
         this(new SystemFileSystem(), seed);
     }
 
-    /** The same over other files than the machine's. */
     public FaultyFileSystem(FileSystem real, long seed) {
         this(real, OptionalLong.of(seed));
     }
@@ -134,22 +126,20 @@ public final class FaultyFileSystem implements FileSystem {
         this.random = new SplittableRandom(seed.orElse(0));
     }
 
-    /** Lets the nth call from now on of a kind fail; later ones succeed again. */
+    /** Fails the nth next call of a kind, once. */
     public synchronized void failNth(Call call, int n, IOException failure) {
         failNth(call, FaultyFileSystem::isAnything, n, failure);
     }
 
-    /** Lets the nth call from now on of a kind, with a file of some sort, fail; later ones succeed again. */
     public synchronized void failNth(Call call, Predicate<Path> files, int n, Throwable failure) {
         add(new Fault(EnumSet.of(call), files, failure, n, false));
     }
 
-    /** Lets the nth changing call from now on fail, whatever it is; later ones succeed again. */
+    /** Fails the nth next mutating call, once. */
     public synchronized void failAt(int n, Throwable failure) {
-        add(new Fault(EnumSet.complementOf(LOOKS), FaultyFileSystem::isAnything, failure, n, false));
+        add(new Fault(EnumSet.complementOf(READ_ONLY_CALLS), FaultyFileSystem::isAnything, failure, n, false));
     }
 
-    /** Lets all calls of a kind, with a file of some sort, fail until {@link #heal()}. */
     public synchronized void failAll(Call call, Predicate<Path> files, Throwable failure) {
         add(new Fault(EnumSet.of(call), files, failure, 1, true));
     }
@@ -165,121 +155,112 @@ public final class FaultyFileSystem implements FileSystem {
         faults.add(fault);
     }
 
-    /** No space is left: what needs some fails with {@link NoSpaceException} until {@link #heal()}. */
+    /** Calls that need space throw {@link NoSpaceException} until {@link #heal()}. */
     public synchronized void fillDisk() {
         isFull = true;
     }
 
-    /** Takes all failures to come back, and there is space again. A crash stays. */
+    /** Cancels pending failures and frees the disk. Does not undo a crash. */
     public synchronized void heal() {
         faults.clear();
         isFull = false;
     }
 
-    /** Whether a failure has not come yet. */
     public synchronized boolean isFaultPending() {
         return faults.stream().anyMatch(fault -> !fault.isLasting);
     }
 
-    /** How many calls have failed so far, but for those after a crash. */
+    /** Excludes calls made after a crash. */
     public synchronized int failures() {
         return failedFiles.size();
     }
 
-    /** The files and folders whose calls have failed, in order, but for the first so many failures. */
+    /** Returns the paths of the failed calls in order, starting at the given index. */
     public synchronized List<Path> failedFiles(int from) {
         return from == failedFiles.size() ? List.of() : List.copyOf(failedFiles.subList(from, failedFiles.size()));
     }
 
-    /** Lets everything fail from the nth changing call from now on. */
+    /** Fails every call from the nth next mutating call on. */
     public synchronized void crashAt(long n) {
         crashAt = calls + n;
     }
 
-    /** The number of calls of a kind so far. */
     public synchronized long calls(Call call) {
         return callsByKind.getOrDefault(call, 0L);
     }
 
-    /** The bytes written so far, but for those stored into mappings. */
+    /** Excludes writes through mappings. */
     public synchronized long writtenBytes() {
         return writtenBytes;
     }
 
-    /** The bytes read so far, but for those read from mappings. */
+    /** Excludes reads through mappings. */
     public synchronized long readBytes() {
         return readBytes;
     }
 
-    /** The number of calls so far that can crash. */
+    /** Returns the number of mutating calls so far. */
     public synchronized long calls() {
         return calls;
     }
 
-    /** Whether the crash came. */
     public synchronized boolean hasCrashed() {
         return calls >= crashAt;
     }
 
-    /** Another process begins after the crash of the one before; the machine went on, with all that it had cached. */
+    /** Clears a crash. The page cache survives. */
     public synchronized void restartProcess() {
         crashAt = Long.MAX_VALUE;
     }
 
-    /** Says that the machine was started anew. */
     public synchronized void reboot(String newBootId) {
         bootId = newBootId;
     }
 
-    /** Gives files the time of a clock as that of their last change by a call, instead of the machine's. */
+    /** Sets the clock for modification times. */
     public synchronized void useClock(LongSupplier milliseconds) {
         clockMs = milliseconds;
     }
 
-    /** Says how much space is left, which writes take from. A full disk has none. */
+    /** Sets the free space, which writes then reduce. */
     public synchronized void usableBytes(long bytes) {
         usableBytes = bytes;
     }
 
-    /** From now on a call of the system reads or writes so many bytes at most, sometimes none (F17). */
+    /** Limits each read or write to this many bytes; some transfer none (F17). */
     public synchronized void transferParts(int bytesMax) {
         partBytesMax = bytesMax;
     }
 
-    /** Remembers from now on what is called, for the message of a failed test. */
+    /** Starts recording calls, for failure messages. */
     public synchronized void startTrace() {
         isTracing = true;
     }
 
-    /** The calls that were remembered, the last ones last. */
     public synchronized List<String> trace() {
         return List.copyOf(trace);
     }
 
-    /**
-     * Writes the worst that a power failure could leave of a folder: of each file the content at its last completed
-     * force, of each folder the entries at its last sync.
-     */
+    /** Writes the worst outcome of a power failure: every file and directory as of its last successful fsync. */
     public synchronized void writeDurableImage(Path source, Path target) throws IOException {
         image.write(source, target, null);
     }
 
     /**
-     * Writes what a power failure could leave of a folder: of everything since the last completed force (sectors of 512
-     * bytes, sizes) and since the last sync (creations, renamings, deletions) any subset, as the seed chooses. Seeds
-     * make images of all sorts, from almost nothing of it to almost all.
+     * Writes one outcome of a power failure: the durable state plus a seeded subset of the unflushed sectors, size
+     * changes, creations, renames and deletions.
      */
     public synchronized void writePowerFailureImage(Path source, Path target, long imageSeed) throws IOException {
         image.write(source, target, new SplittableRandom(imageSeed));
     }
 
-    /** Does something whose calls neither count nor fail: it looks on, and is no part of what is tested. */
-    public void spare(Runnable onlooker) {
+    /** Runs an action whose calls neither count nor fail. */
+    public void withoutFaults(Runnable action) {
         synchronized (this) {
             isSparing = true;
         }
         try {
-            onlooker.run();
+            action.run();
         } finally {
             synchronized (this) {
                 isSparing = false;
@@ -287,13 +268,13 @@ public final class FaultyFileSystem implements FileSystem {
         }
     }
 
-    /** Counts a call, and fails it when that was asked for. */
+    /** Counts a call and throws any failure that is due. */
     private synchronized void enter(Call call, Path path) throws IOException {
         if (isSparing) {
             return;
         }
         callsByKind.merge(call, 1L, Long::sum);
-        if (!LOOKS.contains(call)) {
+        if (!READ_ONLY_CALLS.contains(call)) {
             calls++;
         }
         if (isTracing) {
@@ -320,13 +301,13 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     private static IOException thrown(Call call, Throwable failure) {
-        // It tells of the call that failed, not of who ordered it.
+        // Show the failing call, not the code that injected the fault.
         failure.fillInStackTrace();
         if (failure instanceof Error error) {
             throw error;
         }
         if (failure instanceof NoSpaceException && (call == Call.FORCE || call == Call.SYNC_DIRECTORY)) {
-            // For want of space or not: it is a failed force.
+            // A failed fsync is never reported as lack of space.
             return new IOException(failure.getMessage(), failure);
         }
         return (IOException) failure;
@@ -339,18 +320,18 @@ public final class FaultyFileSystem implements FileSystem {
         }
     }
 
-    /** How many bytes of a write that does not succeed get into the file. */
+    /** Returns how many bytes of a failed write reach the file. */
     private synchronized int part(int bytes) {
         return random.nextInt(bytes + 1);
     }
 
-    /** What one call of the system takes of a buffer. */
+    /** Returns the part of a buffer that one system call transfers. */
     private synchronized ByteBuffer some(ByteBuffer all) {
         final int bytes = partBytesMax == Integer.MAX_VALUE ? partBytesMax : random.nextInt(partBytesMax + 1);
         return all.slice(all.position(), Math.min(all.remaining(), bytes));
     }
 
-    /** Whether this is the write in which the crash comes, and not one after it. */
+    /** Returns true only during the call that crashes. */
     private synchronized boolean isCrashing() {
         return calls == crashAt;
     }
@@ -441,7 +422,7 @@ public final class FaultyFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        // The real disk is not asked: what counts here is the image, and a real sync would only take time.
+        // Only the image matters, so skip the real fsync.
         enter(Call.SYNC_DIRECTORY, directory);
         synchronized (this) {
             image.synced(directory);
@@ -548,7 +529,7 @@ public final class FaultyFileSystem implements FileSystem {
                 }
                 throw e;
             } catch (final IOException e) {
-                // A failed write may have written a part.
+                // A failed write may be partial.
                 writePart(source, position);
                 throw e;
             }
@@ -577,7 +558,7 @@ public final class FaultyFileSystem implements FileSystem {
             }
         }
 
-        /** Bytes of the file from a position to the end of the page that holds the last one. */
+        /** Reads a range, extended to the end of its last page. */
         private byte[] contentOf(long from, long to) throws IOException {
             final long end = (to + PowerImage.PAGE - 1) / PowerImage.PAGE * PowerImage.PAGE;
             final ByteBuffer bytes = ByteBuffer.allocate((int) (end - from));

@@ -21,11 +21,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files in memory, for simulations that open and force thousands of them. Mappings share the bytes of their file, as
- * real ones do. When the last mapping of a file is released, the file's bytes move elsewhere and the old ones are
- * overwritten: who reads a mapping that is gone finds rubbish, where a real one would end the JVM.
+ * An in-memory file system for simulations. Mappings share their file's bytes. When the last mapping is released, its
+ * memory is overwritten, so a use after unmap reads garbage where it would crash a real JVM.
  *
- * <p>Nothing fails by itself: {@link FaultyFileSystem} does that. Any thread.
+ * <p>Thread-safe. Wrap it in a {@link FaultyFileSystem} to inject faults.
  */
 public final class MemoryFileSystem implements FileSystem {
     private static final byte RUBBISH = (byte) 0xdb;
@@ -36,19 +35,15 @@ public final class MemoryFileSystem implements FileSystem {
     private long ids;
     private int mappings;
 
-    /**
-     * No files, and the folder that is above all others.
-     *
-     * @param mappedBytesMin room that every mapped file has: up to there it can grow beneath its mappings
-     */
+    /** Creates an empty file system. A file can grow to {@code mappedBytesMin} while it is mapped. */
     public MemoryFileSystem(int mappedBytesMin) {
         this.mappedBytesMin = mappedBytesMin;
         nodes.put(Path.of("/").toAbsolutePath(), new Node(true));
     }
 
-    /** A file or a folder, by whatever name. */
+    /** A file or directory, like an inode. */
     private static final class Node {
-        /** Of a folder: its entries by their names, which are sorted as a listing is. */
+        /** A directory's entries, sorted by name; null for a file. */
         private final @Nullable Map<Path, Node> entries;
 
         private byte[] bytes = new byte[0];
@@ -60,7 +55,6 @@ public final class MemoryFileSystem implements FileSystem {
             entries = isFolder ? new TreeMap<>() : null;
         }
 
-        /** Makes room for some bytes, which are 0 if nobody wrote them. */
         void reserve(int wanted) {
             if (wanted > bytes.length) {
                 if (mappings > 0) {
@@ -80,7 +74,6 @@ public final class MemoryFileSystem implements FileSystem {
         }
     }
 
-    /** How many mappings are in use: whoever has ended has none. */
     public synchronized int mappings() {
         return mappings;
     }
@@ -91,15 +84,15 @@ public final class MemoryFileSystem implements FileSystem {
             throw new NoSuchFileException(path.toString());
         }
         if (node.entries != null) {
-            throw new IOException("is a folder: path=" + path);
+            throw new IOException("is a directory: path=" + path);
         }
         return node;
     }
 
-    private Map<Path, Node> entriesOf(@Nullable Path folder) throws IOException {
-        final Node node = nodes.get(folder);
+    private Map<Path, Node> entriesOf(@Nullable Path dir) throws IOException {
+        final Node node = nodes.get(dir);
         if (node == null || node.entries == null) {
-            throw new NoSuchFileException(String.valueOf(folder));
+            throw new NoSuchFileException(String.valueOf(dir));
         }
         return node.entries;
     }
@@ -186,9 +179,9 @@ public final class MemoryFileSystem implements FileSystem {
         }
     }
 
-    /** An entry of a folder that was renamed has another path too. */
-    private void moved(Node folder, Path from, Path to) {
-        final Map<Path, Node> entries = folder.entries;
+    /** Updates the paths below a renamed directory. */
+    private void moved(Node dir, Path from, Path to) {
+        final Map<Path, Node> entries = dir.entries;
         final Node node = nodes.remove(from);
         if (entries == null || node == null) {
             throw new IllegalStateException("no such entry: path=" + from);
@@ -218,7 +211,7 @@ public final class MemoryFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) {
-        // Memory is as durable as it gets.
+        // Nothing to flush.
     }
 
     @Override
@@ -322,7 +315,7 @@ public final class MemoryFileSystem implements FileSystem {
 
         @Override
         public void force() {
-            // Memory is as durable as it gets.
+            // Nothing to flush.
         }
 
         @Override
@@ -348,7 +341,7 @@ public final class MemoryFileSystem implements FileSystem {
 
         @Override
         public void close() {
-            // There is nothing to give back.
+            // Nothing to release.
         }
     }
 }

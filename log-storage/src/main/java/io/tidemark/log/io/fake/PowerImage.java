@@ -16,19 +16,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is on the disk as far as a power failure is concerned, beside the files as the process sees them. Of a file: the
- * content at its last completed force, and what was written since, sector by sector. Of a folder: the entries at its
- * last sync, and the creations, renamings and deletions since, in order. Whatever was there before anybody asked is
- * durable. Stores into mappings need not be reported: they are seen when an image is made or the file is forced.
- * Guarded by the file system's monitor.
+ * Tracks what would survive a power failure. For a file: its contents at the last fsync, and the sectors written since.
+ * For a directory: its entries at the last fsync, and the changes since, in order. Files that existed beforehand are
+ * durable. Writes through mappings are picked up at the next fsync or image. Guarded by the file system's monitor.
  */
 final class PowerImage {
-    /** What a disk writes as a whole. */
+    /** The unit of atomic disk writes. */
     static final int SECTOR = 512;
-    /** What the system's cache holds as a whole. */
+
     static final int PAGE = 4096;
 
-    /** A file or a folder, by whatever name. */
+    /** A file or directory, like an inode. */
     private abstract static sealed class Node permits FileNode, DirectoryNode {}
 
     /** A file. */
@@ -48,7 +46,7 @@ final class PowerImage {
             this.durable = durable;
         }
 
-        /** Bytes were written by a channel: whole pages are given, the first one holds the position. */
+        /** Records a write. The array holds whole pages, the first of which contains the position. */
         void wrote(byte[] pages, long position, int bytes) {
             if (bytes == 0) {
                 return;
@@ -64,7 +62,7 @@ final class PowerImage {
             }
         }
 
-        /** What is cut off may be durable nevertheless. */
+        /** Truncated bytes may still reach the disk. */
         void beforeTruncate(byte[] content, long size) {
             for (int sector = (int) (size / SECTOR); sector < sectors(content.length); sector++) {
                 addVersion(sector, sector(content, sector));
@@ -79,24 +77,22 @@ final class PowerImage {
             }
         }
 
-        /** The size of the file may have changed. */
         void resized(long size) {
             if (size != (sizes.isEmpty() ? durable.length : sizes.get(sizes.size() - 1))) {
                 sizes.add(size);
             }
         }
 
-        /** The content was changed by a call. */
         void touched(long nowMs) {
             modifiedMs = nowMs;
         }
 
-        /** When the content was last changed by a call; 0 for a file that was there before. */
+        /** Returns 0 for a file that existed beforehand and is unchanged. */
         long modifiedMs() {
             return modifiedMs;
         }
 
-        /** Everything is durable now, but for the pages that a failed force made clean and nobody touched since. */
+        /** Makes everything durable, except pages that a failed fsync marked clean and that are unchanged since. */
         void forced(byte[] content) {
             final byte[] next = cleanPages.isEmpty() ? content : content.clone();
             cleanPages.entrySet().removeIf(page -> !Arrays.equals(page.getValue(), page(content, page.getKey())));
@@ -112,7 +108,7 @@ final class PowerImage {
             sizes.clear();
         }
 
-        /** A force failed: some sectors got to the disk, and no page counts as changed any more. */
+        /** Persists some sectors and marks all pages clean. */
         void forceFailed(byte[] content, SplittableRandom random) {
             final byte[] next = Arrays.copyOf(durable, Math.max(durable.length, content.length));
             for (int sector = 0; sector < sectors(content.length); sector++) {
@@ -131,11 +127,11 @@ final class PowerImage {
         }
 
         private byte[] live() throws IOException {
-            final byte[] gone = last;
-            return gone != null ? gone : disk.exists(path) ? contentOf(disk, path) : durable;
+            final byte[] removed = last;
+            return removed != null ? removed : disk.exists(path) ? contentOf(disk, path) : durable;
         }
 
-        /** The content that a power failure leaves; without a random the durable one. */
+        /** Returns only the durable contents if {@code random} is null. */
         byte[] afterPowerFailure(@Nullable SplittableRandom random) throws IOException {
             if (random == null) {
                 return durable;
@@ -145,7 +141,7 @@ final class PowerImage {
             possible.add((long) live.length);
             final boolean isSizeOld = random.nextInt(3) == 0;
             final long size = isSizeOld ? durable.length : possible.get(random.nextInt(possible.size()));
-            // Some images keep little of what was not forced, others nearly all; some by sector, some by page.
+            // Images vary in how much they keep, and in whether they keep sectors or pages.
             final int keptPercent = new int[] {3, 30, 50, 70, 97}[random.nextInt(5)];
             final int unit = random.nextBoolean() ? 1 : PAGE / SECTOR;
             final byte[] image = new byte[(int) size];
@@ -184,13 +180,12 @@ final class PowerImage {
             return slice(content, page * PAGE, PAGE);
         }
 
-        /** Bytes of a content that goes on with zeros behind its end. */
+        /** Pads with zeros beyond the end. */
         private static byte[] slice(byte[] content, int from, int bytes) {
             return from >= content.length ? new byte[bytes] : Arrays.copyOfRange(content, from, from + bytes);
         }
     }
 
-    /** A folder. */
     private static final class DirectoryNode extends Node {
         private final Map<String, Node> live = new TreeMap<>();
         private final Map<String, Node> durable = new TreeMap<>();
@@ -202,14 +197,15 @@ final class PowerImage {
         }
     }
 
-    /** One change of the entries of a folder: a name goes, a name comes, or both at once. */
-    private record Change(@Nullable String gone, @Nullable String come, Node node) {
+    /** A deletion, a creation, or a rename if both names are set. */
+    private record Change(
+            @Nullable String removed, @Nullable String added, Node node) {
         void apply(Map<String, Node> entries) {
-            if (gone != null) {
-                entries.remove(gone, node);
+            if (removed != null) {
+                entries.remove(removed, node);
             }
-            if (come != null) {
-                entries.put(come, node);
+            if (added != null) {
+                entries.put(added, node);
             }
         }
     }
@@ -239,14 +235,14 @@ final class PowerImage {
         for (final Path name : path.toAbsolutePath()) {
             reached = reached.resolve(name);
             if (!(child(at, reached) instanceof DirectoryNode next)) {
-                throw new IOException("no folder: path=" + reached);
+                throw new IOException("no directory: path=" + reached);
             }
             at = next;
         }
         return at;
     }
 
-    /** An entry of a folder; what nobody asked for so far is durable. */
+    /** An entry seen for the first time is durable. */
     private @Nullable Node child(DirectoryNode parent, Path path) throws IOException {
         Node node = parent.live.get(nameOf(path));
         if (node == null && real.exists(path)) {
@@ -261,7 +257,6 @@ final class PowerImage {
         return directory(Objects.requireNonNull(path.toAbsolutePath().getParent()));
     }
 
-    /** The file of a name, as it is. */
     @Nullable
     FileNode file(Path path) throws IOException {
         final Path parent = path.toAbsolutePath().getParent();
@@ -270,7 +265,6 @@ final class PowerImage {
                 : null;
     }
 
-    /** A file was made. */
     FileNode created(Path path) throws IOException {
         final DirectoryNode parent = parentOf(path);
         final FileNode node = new FileNode(real, path, new byte[0]);
@@ -278,7 +272,6 @@ final class PowerImage {
         return node;
     }
 
-    /** A folder was made. */
     void createdDirectory(Path path) {
         try {
             final DirectoryNode parent = parentOf(path);
@@ -288,7 +281,6 @@ final class PowerImage {
         }
     }
 
-    /** A name will be given to something else. */
     void beforeRename(Path from, Path to) throws IOException {
         if (child(parentOf(from), from) instanceof DirectoryNode directory) {
             adoptAll(directory, from);
@@ -304,7 +296,6 @@ final class PowerImage {
         }
     }
 
-    /** Something has another name. */
     void renamed(Path from, Path to) throws IOException {
         final DirectoryNode source = parentOf(from);
         final DirectoryNode target = parentOf(to);
@@ -329,14 +320,13 @@ final class PowerImage {
         }
     }
 
-    /** A name will go: what stands behind it may come back by a power failure. */
+    /** A deleted file may reappear after a power failure. */
     void beforeDelete(Path path) throws IOException {
         if (real.exists(path) && child(parentOf(path), path) instanceof FileNode file) {
             file.last = contentOf(real, path);
         }
     }
 
-    /** A name is gone. */
     void deleted(Path path) throws IOException {
         final DirectoryNode parent = parentOf(path);
         final Node node = parent.live.get(nameOf(path));
@@ -345,7 +335,6 @@ final class PowerImage {
         }
     }
 
-    /** The entries of a folder are durable. */
     void synced(Path path) throws IOException {
         final DirectoryNode directory = directory(path);
         if (directory.pending.isEmpty()) {
@@ -356,7 +345,7 @@ final class PowerImage {
         directory.pending.clear();
     }
 
-    /** Writes what a power failure leaves; without a random the worst. */
+    /** Writes the state after a power failure; the worst case if {@code random} is null. */
     void write(Path source, Path target, @Nullable SplittableRandom random) throws IOException {
         real.createDirectories(target);
         if (real.isDirectory(source)) {
