@@ -2,8 +2,8 @@ package io.tidemark.conductor;
 
 import io.tidemark.controller.AddPartitions;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.AlterTopic;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
 import io.tidemark.controller.PartitionChanges;
@@ -11,9 +11,9 @@ import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.partition.Durability;
-import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
@@ -24,20 +24,17 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Translates between the wire's commands and answers and the controller's wishes and results. Stateless. */
+/** Converts wire commands to controller requests, and their results to wire replies. */
 final class AdminCommands {
     private AdminCommands() {}
 
     /**
-     * What a command asks for.
+     * Parses a command.
      *
-     * @param command as received
-     * @param minIsrDefault minimum of in-sync replicas of topics whose creator names none
-     * @return the wish
-     * @throws IllegalArgumentException if the operation or a setting is not known or is no value of its kind; the
-     *     message says which
+     * @param minIsrDefault used if a new topic does not set min ISR
+     * @throws IllegalArgumentException if the operation or a setting is unknown or invalid
      */
-    static ControllerRequest wish(AdminCommand command, int minIsrDefault) {
+    static ControllerRequest toRequest(AdminCommand command, int minIsrDefault) {
         AdminOperation operation = AdminOperation.of(command.operation())
                 .orElseThrow(() -> new IllegalArgumentException("unknown operation: operation=" + command.operation()
                         + "; the client is newer than the broker, update the brokers"));
@@ -102,7 +99,7 @@ final class AdminCommands {
         boolean isForAll = command.targets().isEmpty();
         if (isForAll && (kind == PartitionChanges.Kind.REASSIGN || kind == PartitionChanges.Kind.ELECT_UNCLEAN)) {
             throw new IllegalArgumentException(
-                    "the request names no partition: operation=" + kind + "; name each partition that is meant");
+                    "the request specifies no partitions: operation=" + kind + "; list the partitions explicitly");
         }
         return new PartitionChanges(
                 kind,
@@ -125,7 +122,7 @@ final class AdminCommands {
         return new AdminReply.Result(one.topic(), one.partition(), code, one.message());
     }
 
-    /** The brokers of partitions that stand in order, without a gap. */
+    /** Returns the replicas of each new partition. The partitions must be consecutive. */
     private static List<List<Integer>> assignment(AdminCommand command, int firstPartition) {
         int expected = firstPartition;
         for (AdminCommand.Target target : command.targets()) {
@@ -179,14 +176,8 @@ final class AdminCommands {
         }
     }
 
-    /**
-     * The answer that tells a result.
-     *
-     * @param result how the request ended; null if this broker is not the controller, or is it no more
-     * @param brokerId this broker
-     * @return the answer
-     */
-    static AdminReply answer(@Nullable AdminResult result, int brokerId) {
+    /** Converts a result; null means that this broker is not, or is no longer, the controller. */
+    static AdminReply toReply(@Nullable AdminResult result, int brokerId) {
         if (result == null) {
             return AdminReply.of(
                     ErrorCode.NOT_CONTROLLER,
@@ -221,7 +212,7 @@ final class AdminCommands {
         } else if (result instanceof AdminResult.Rejected rejected) {
             rejection = Map.entry(ErrorCode.INVALID_REQUEST, rejected.message());
         } else {
-            throw new IllegalArgumentException("not a refusal: result=" + result);
+            throw new IllegalArgumentException("not a rejection: result=" + result);
         }
         return AdminReply.of(rejection.getKey(), rejection.getValue());
     }

@@ -9,6 +9,7 @@ import io.tidemark.conductor.cluster.StateReader;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.conductor.controller.ControllerContext;
 import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.failure.ControllerEviction;
 import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
@@ -16,13 +17,17 @@ import io.tidemark.conductor.session.ControlledShutdown;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RollbackDetector;
+import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.ControllerRequest;
+import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
+import io.tidemark.coordination.Watch;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -31,6 +36,7 @@ import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.pipeline.IsrOutcome;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
+import io.tidemark.wire.WireFormatException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,26 +46,34 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent that talks to the coordination service: it keeps the broker registered, gives the lane its roles, writes
- * ISR changes, and is controller when it was elected. It wires small parts together, each of which decides one thing;
- * what happens on other threads (results of coordination calls, watches, requests that the lane forwards) comes in by
- * one bounded queue.
+ * The broker's control plane: keeps it registered, assigns roles to the lanes, writes ISR changes and runs the
+ * controller if elected. Coordination results, watch events and forwarded requests arrive through one bounded queue.
  *
- * <p>When the registration is lost, everything that rests on it ends first (the lease, the office, proposals, roles),
- * then a new life begins under a new incarnation. When it cannot go on for good (another broker has its id, the lane
- * failed), it gives its registration up so that others take over, fences the lane, and says so.
+ * <p>When the registration is lost, the lease, controller term, proposals and roles end first, and the broker then
+ * registers under a new incarnation. After a permanent failure (a duplicate broker id, a failed lane) it fences the
+ * lanes and deregisters, so that other brokers take over.
  *
- * <p><b>Threading:</b> {@link ConductorProxy}'s methods, {@link #image}, {@link #lease}, {@link #started} and
- * {@link #resign} any thread; {@link #lookAfter} one other; the rest its own.
+ * <p><b>Threading:</b> any thread may call the methods of {@link ConductorProxy}, {@link #image}, {@link #lease},
+ * {@link #started}, {@link #counters}, {@link #lastFailure} and {@link #resign}. The others belong to the agent's
+ * thread unless documented otherwise.
  */
 public final class ConductorAgent implements Agent, ConductorProxy {
     private static final int COMMANDS_PER_CYCLE = 256;
     private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** Further forwarded requests are dropped and time out, so that they cannot fill the command queue. */
+    private static final int FORWARDED_MAX = 4096;
+
+    /** Far above the ids that the first release counted up from 0. */
+    private static final long PRODUCER_ID_MIN = 1L << 61;
 
     private final ConductorContext context;
     private final int brokerId;
@@ -68,136 +82,104 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final CoordinationCalls calls;
     private final ClusterView view = new ClusterView();
     private Lanes lanes = new Lanes(List.of());
-    private LaneWatchdog laneWatch;
+    private LaneWatchdog laneWatchdog;
     private int port;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final IsrProposals proposals;
     private final ControllerDriver controller;
     private final RollbackDetector rollbacks;
-    private final Handshakes hellos;
+    private final Handshakes handshakes;
     private final LeaseHolder lease = new LeaseHolder();
     private final ConductorEventLogger log;
-    private final ConductorWatchdog watch;
-    private final ForwardedRequests forwarded;
-    private @Nullable ConductorParts parts;
+    private final ConductorWatchdog watchdog;
+    private final AtomicInteger forwarded = new AtomicInteger();
+    private @Nullable Running running;
     private boolean areBrokersKnown;
     private boolean isFailed;
     private boolean isClosing;
     private long nowNs;
 
-    /**
-     * Makes the agent. It does nothing before its thread starts.
-     *
-     * @param context what it is made with
-     */
+    /** The components that exist only after {@link #onStart}, which opens the transport on the agent's thread. */
+    private record Running(
+            Transport transport,
+            BrokerSession session,
+            RoleDriver roles,
+            MetadataApplier state,
+            FailedReplicas failedReplicas,
+            FailureDetector detector,
+            ControlRequests requests,
+            ControlledShutdown shutdown,
+            Watch brokersWatch) {}
+
     public ConductorAgent(ConductorContext context) {
         this.context = context;
         this.brokerId = context.identity().brokerId();
         this.coordination = context.coordination();
         this.queue = new ConductorQueue(context.name(), ConductorQueue.CAPACITY);
         this.calls = new CoordinationCalls(queue);
-        this.hellos = new Handshakes(brokerId);
-        this.log = new ConductorEventLogger(brokerId, context.counters());
-        this.forwarded = new ForwardedRequests(queue, log);
-        this.watch = new ConductorWatchdog(queue::drains, context, lease, log);
-        this.laneWatch = new LaneWatchdog(List.of(), 0, log);
-        Reactions reactions = new Reactions();
-        this.proposals = new IsrProposals(coordination, calls, view, context.random(), reactions);
-        this.rollbacks = new RollbackDetector(brokerId, coordination, calls, context.maintenance(), reactions);
-        this.controller = new ControllerDriver(
-                new ControllerDriver.Parts(brokerId, coordination, queue, view, context.controller(), context.random()),
-                reactions,
-                reactions);
+        this.handshakes = new Handshakes(brokerId);
+        this.log = new ConductorEventLogger(brokerId, view, context.counters());
+        this.watchdog = new ConductorWatchdog(queue::drains, context, lease, log);
+        this.laneWatchdog = new LaneWatchdog(List.of(), 0, log);
+        Callbacks callbacks = new Callbacks();
+        this.proposals = new IsrProposals(coordination, calls, view, context.random(), callbacks);
+        this.rollbacks = new RollbackDetector(brokerId, coordination, calls, context.maintenance(), callbacks);
+        this.controller = new ControllerDriver(brokerId, coordination, queue, callbacks, callbacks);
     }
 
-    /**
-     * Names the lanes that this conductor drives. To be called before the agent's thread starts.
-     *
-     * @param running the lanes, by number
-     * @param boundPort that the first one is bound to
-     */
-    public void attach(List<LaneAgent> running, int boundPort) {
-        lanes = new Lanes(running.stream().map(LaneAgent::proxy).toList());
-        laneWatch = new LaneWatchdog(running, context.identity().sessionTtl().toNanos(), log);
+    /** Sets the lanes and the listening port. Must be called before the agent's thread starts. */
+    public void attach(List<LaneAgent> agents, int boundPort) {
+        lanes = new Lanes(agents.stream().map(LaneAgent::proxy).toList());
+        laneWatchdog = new LaneWatchdog(agents, context.identity().sessionTtl().toNanos(), log);
         port = boundPort;
     }
 
-    /**
-     * The cluster as this broker knows it. Any thread.
-     *
-     * @return an immutable image
-     */
     public ClusterImage image() {
         return view.image();
     }
 
-    /**
-     * What the lanes' right to acknowledge rests on.
-     *
-     * @return the same for ever
-     */
     public LeaseHolder lease() {
         return lease;
     }
 
-    /**
-     * Ends this broker's session if this agent stands still. To be called by one other thread, many times a second.
-     *
-     * @param now the time
-     */
+    /** Closes the session if this agent is stalled. One other thread calls this many times per second. */
     public void lookAfter(long now) {
-        watch.look(now);
+        watchdog.check(now);
     }
 
-    /**
-     * Completes when the broker is registered and has the roles that the state gives to it.
-     *
-     * @return fails with one line that says what, where and what to do, if the broker may not take part
-     */
+    /** Completes when the broker is registered and has its roles; fails if it cannot join the cluster. */
     public CompletionStage<Void> started() {
         return started;
     }
 
     /**
-     * Leaves the cluster in good order: the others take over what this broker leads and drop it from the ISRs, as far
-     * as they can in half of the time that a close may take; then the office ends, the lane's roles, the registration.
-     * Any thread.
+     * Starts a controlled shutdown. The handover of partitions may use half of the close timeout.
      *
-     * @return completes when the registration is gone; fails if that stays until its time to live is over
+     * @return completes when the registration is removed; fails if it remains until the session expires
      */
     public CompletionStage<Void> resign() {
         CompletableFuture<Void> result = new CompletableFuture<>();
         queue.execute(() -> {
-            ConductorParts current = parts;
+            Running current = running;
             if (current == null) {
                 isClosing = true;
                 result.complete(null);
             } else {
-                current.departure().begin(nowNs, result);
+                current.shutdown().begin(nowNs, result);
             }
         });
         return result;
     }
 
-    /**
-     * What the conductor has counted. Any thread.
-     *
-     * @return values by name
-     */
     public Map<String, Long> counters() {
         return log.counters();
     }
 
-    /**
-     * Why the last call to the coordination service failed, for the message of a start that takes too long. Any thread.
-     *
-     * @return the text, empty if none failed
-     */
+    /** Returns the last coordination error, for the message of a start timeout; empty if there was none. */
     public String lastFailure() {
         return log.lastFailure();
     }
 
-    /** Returns whether the conductor has failed permanently. Conductor thread only. */
     public boolean isFailed() {
         return isFailed;
     }
@@ -215,55 +197,62 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         nowNs = context.nanoClock().nanoTime();
         Transport transport = context.transports().open(context.name());
         queue.wakeUp(transport::wakeUp);
-        Reactions reactions = new Reactions();
+        Callbacks callbacks = new Callbacks();
         ConductorContext.Identity self = context.identity();
         BrokerProfile profile = self.profile(port, lanes.count());
         BrokerSession session =
-                new BrokerSession(coordination, calls, context.maintenance(), profile, context.random(), reactions);
-        watch.guard(session);
+                new BrokerSession(coordination, calls, context.maintenance(), profile, context.random(), callbacks);
+        watchdog.watch(session);
         RoleDriver roles = new RoleDriver(brokerId, calls, context.maintenance(), lanes, log, context.observer());
         MetadataApplier state = new MetadataApplier(
                 view,
-                new StateReader(coordination, queue, reactions::brokenValue),
+                new StateReader(coordination, queue, callbacks::malformedValue),
                 roles,
                 new StrayLogReconciler(brokerId, coordination, calls, context.maintenance(), roles, log),
-                new MetadataApplier.Ends(
-                        new MovedReplicas(brokerId, coordination, calls, roles, log),
-                        new FailedReplicas(view, roles, calls, coordination, context.maintenance(), session::lose)),
+                new MovedReplicas(brokerId, coordination, calls, roles, log),
                 log);
+        FailedReplicas failedReplicas =
+                new FailedReplicas(view, roles, calls, coordination, context.maintenance(), session::lose);
+        failedReplicas.onRecord(state::recordSeen);
         roles.onNameTaken(state::readAgain);
         roles.onChange(rollbacks::changed);
         state.begin(nowNs);
-        parts = new ConductorParts(
+        running = new Running(
                 transport,
                 session,
                 roles,
                 state,
+                failedReplicas,
                 new FailureDetector(
-                        new FailureDetector.Parts(brokerId, transport, hellos, view, controller, coordination),
-                        calls,
-                        reactions),
-                new ControlRequests(brokerId, self.minIsrDefault(), requestHost()),
-                new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, reactions),
-                BrokersWatch.open(coordination, brokerId, queue, reactions));
+                        transport,
+                        handshakes,
+                        view,
+                        controller,
+                        new ControllerEviction(coordination, calls, callbacks),
+                        callbacks),
+                new ControlRequests(brokerId, self.minIsrDefault(), callbacks),
+                new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, callbacks),
+                BrokersWatch.open(coordination, brokerId, queue, callbacks));
     }
 
     @Override
     public int doWork() {
-        ConductorParts current = parts();
+        Running current = running();
         nowNs = context.nanoClock().nanoTime();
+        log.changes().tick(nowNs);
         int count = queue.drain(COMMANDS_PER_CYCLE);
         count += current.transport().poll();
-        if (queue.isOverflown() && !isFailed) {
+        if (queue.hasOverflowed() && !isFailed) {
             fail("the conductor's command queue was full: capacity=" + ConductorQueue.CAPACITY, null);
         }
-        count += isFailed ? 0 : current.departure().tick(nowNs);
+        count += isFailed ? 0 : current.shutdown().tick(nowNs);
         if (!isFailed && !isClosing) {
-            count += laneWatch.tick(current.session(), nowNs);
+            count += laneWatchdog.tick(current.session(), nowNs);
             count += proposals.tick(nowNs);
             count += controller.tick(nowNs);
-            count += current.deaths().tick(nowNs);
+            count += current.detector().tick(nowNs);
             count += current.state().tick(nowNs);
+            count += current.failedReplicas().tick(nowNs);
             count += rollbacks.tick(current.session().registration(), nowNs);
             count += view.publish() ? 1 : 0;
         }
@@ -272,14 +261,14 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         return count;
     }
 
-    /** Waits until there is something to do. The agent's thread only; for its idle strategy. */
+    /** Blocks until there is work. Called by the idle strategy. */
     public void park() {
-        ConductorParts current = parts();
+        Running current = running();
         boolean isBusy = lanes.waiting() > 0
                 || proposals.openCount() > 0
                 || controller.isBusy()
-                || current.deaths().isBusy()
-                || current.departure().isInFlight()
+                || current.detector().isBusy()
+                || current.shutdown().isInFlight()
                 || current.session().state() == BrokerSession.State.WAITING;
         current.transport().park(isBusy ? PARK_BUSY_NS : PARK_NS);
     }
@@ -289,23 +278,18 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         lease.end();
         queue.close();
         started.completeExceptionally(new IllegalStateException("the broker was closed while it started"));
-        ConductorParts current = parts;
+        Running current = running;
         if (current != null) {
-            controller.lost("the conductor ends");
+            controller.lost("the conductor is stopping");
             current.state().close();
             current.brokersWatch().close();
-            current.deaths().close();
+            current.detector().close();
             current.transport().close();
         }
+        log.flush();
     }
 
-    /**
-     * Gives up for good because of something that should not happen; the error handler of the agent's runner calls it.
-     * The agent's thread only.
-     *
-     * @param reason what, where and what to do
-     * @param cause the failure, null if there is none
-     */
+    /** Fails the broker permanently. Called by the error handler on the agent's thread. */
     public void fail(String reason, @Nullable Throwable cause) {
         context.observer().failed(reason, cause);
         stopServing(reason, cause);
@@ -318,31 +302,31 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         isFailed = true;
         try {
             if (!started.completeExceptionally(new IllegalStateException(reason, cause))) {
-                log.gaveUp(reason, cause);
+                log.brokerFailed(reason, cause);
             }
             endIncarnation(reason);
         } finally {
-            // What failed may fail once more as it ends; nobody may take this broker for one that serves.
-            if (parts != null) {
-                calls.then(parts.session().close(), done -> {}, log::registrationLeft);
+            // Deregister even if the cleanup throws, so that the cluster stops relying on this broker.
+            if (running != null) {
+                calls.then(running.session().close(), done -> {}, log::deregistrationFailed);
             }
         }
     }
 
-    /** Ends everything that rests on the registration, in the order in which it could do harm. */
+    /** Stops everything that depends on the registration, starting with acknowledgements. */
     private void endIncarnation(String reason) {
         lease.end();
         controller.lost(reason);
         proposals.registration(null);
-        ConductorParts current = parts;
+        Running current = running;
         if (current != null) {
             current.state().close();
             current.roles().lost();
-            lanes.tellAll(lane -> lane.fence(reason));
+            lanes.broadcast(lane -> lane.fence(reason));
         }
     }
 
-    /** What nobody is served with any more once the broker has given up or is closing. */
+    /** Wraps an action so that it is skipped once the broker has failed or is closing. */
     private Runnable inService(Runnable action) {
         return () -> {
             if (!isFailed && !isClosing) {
@@ -353,23 +337,39 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
-        queue.execute(() -> proposals.propose(id, proposed, nowNs));
+        queue.execute(() -> {
+            log.changes().isrProposed(id, proposed, shrinkReasons);
+            proposals.propose(id, proposed, nowNs);
+        });
     }
 
     @Override
     public void forward(int lane, long connectionId, int templateId, byte[] header) {
         long address = lanes.addressOf(lane, connectionId);
-        forwarded.take(inService(() -> parts().requests().handle(address, templateId, header)));
+        if (forwarded.incrementAndGet() > FORWARDED_MAX) {
+            forwarded.decrementAndGet();
+            log.requestDropped();
+            return;
+        }
+        queue.execute(() -> {
+            forwarded.decrementAndGet();
+            try {
+                inService(() -> running().requests().handle(address, templateId, header))
+                        .run();
+            } catch (WireFormatException malformed) {
+                log.malformedRequest(malformed);
+            }
+        });
     }
 
     @Override
     public void connectionLost(int broker, long incarnation) {
-        queue.execute(inService(() -> parts().deaths().connectionLost(broker, incarnation, nowNs)));
+        queue.execute(inService(() -> running().detector().connectionLost(broker, incarnation, nowNs)));
     }
 
     @Override
     public void partitionFailed(PartitionId id, Throwable cause) {
-        queue.execute(inService(() -> parts().state().logFailed(id, cause)));
+        queue.execute(inService(() -> running().state().logFailed(id, cause)));
     }
 
     @Override
@@ -377,38 +377,17 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         threadFailed("the lane has failed", cause);
     }
 
-    /**
-     * Fails the broker from any thread. The observer is told at once, because the conductor may not run any more.
-     *
-     * @param reason what failed
-     * @param cause of the failure
-     */
+    /** Fails the broker from any thread. Notifies the observer directly, because the conductor may have stopped. */
     public void threadFailed(String reason, Throwable cause) {
         context.observer().failed(reason, cause);
         queue.execute(() -> stopServing(reason, cause));
     }
 
-    private RequestHost requestHost() {
-        return new RequestHost(
-                new RequestHost.Desk(
-                        view,
-                        controller,
-                        context.random(),
-                        hellos,
-                        lease::isHeld,
-                        this::counters,
-                        (process, verdict) -> parts().deaths().testify(process, verdict),
-                        (records, deleted, isAll) -> parts().state().heard(records, deleted, isAll, nowNs),
-                        id -> parts().roles().logEnd(id)),
-                lanes,
-                context.maintenance());
+    private Running running() {
+        return Objects.requireNonNull(running, "the conductor was not started");
     }
 
-    private ConductorParts parts() {
-        return Objects.requireNonNull(parts, "the conductor was not started");
-    }
-
-    private void completeStart(ConductorParts current) {
+    private void completeStart(Running current) {
         if (!started.isDone()
                 && current.state().isRead()
                 && areBrokersKnown
@@ -420,33 +399,34 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         }
     }
 
-    private void sayBrokers() {
+    private void sendBrokers() {
         List<BrokerRegistration> live = List.copyOf(view.registrations().values());
-        lanes.tellAll(lane -> lane.brokers(live));
+        lanes.broadcast(lane -> lane.brokers(live));
     }
 
-    /** What the conductor does about what its parts report. Its own thread. */
-    private final class Reactions
+    /** Routes events between the conductor's components, on its thread. */
+    private final class Callbacks
             implements BrokerSession.Events,
                     BrokersWatch.Events,
                     IsrProposals.Events,
                     ControllerContext,
                     ControllerDriver.Events,
                     FailureDetector.Events,
-                    ControlledShutdown.Host {
+                    ControlledShutdown.Host,
+                    ControlRequests.Host {
         @Override
         public void registered(Registration registration) {
-            ConductorParts current = parts();
+            Running current = running();
             Replica self = registration.self();
             log.registered(registration);
             rollbacks.changed();
-            hellos.registered(self.incarnation(), registration.clusterId());
+            handshakes.registered(self.incarnation(), registration.clusterId());
             view.cluster(registration.clusterId());
             lease.begin(registration.session(), self.incarnation());
             proposals.registration(registration);
             current.roles().registered(self);
-            lanes.tellAll(lane -> lane.registered(self, registration.clusterId()));
-            sayBrokers();
+            lanes.broadcast(lane -> lane.registered(self, registration.clusterId()));
+            sendBrokers();
             context.observer().registered(self.incarnation());
             current.state().read();
             controller.registered(registration, nowNs);
@@ -476,16 +456,16 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         public void leaving() {
             log.leaving();
             proposals.registration(null);
-            controller.standDown();
+            controller.stopCampaigning();
         }
 
         @Override
         public CompletionStage<Void> end() {
             isClosing = true;
             context.observer().stopping();
-            endIncarnation("the broker is closing");
-            // The end of the session frees the controller's office too.
-            return parts().session().close().runAfterBoth(rollbacks.flush(), () -> {});
+            endIncarnation("the broker is shutting down");
+            // Closing the session also removes the controller key.
+            return running().session().close().runAfterBoth(rollbacks.flush(), () -> {});
         }
 
         @Override
@@ -495,52 +475,50 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         }
 
         @Override
-        public void brokenValue(MetadataFormatException broken) {
-            log.brokenValue(broken);
+        public void malformedValue(MetadataFormatException broken) {
+            log.malformedValue(broken);
         }
 
         @Override
         public void brokers(Map<Integer, KnownBroker> registered) {
             areBrokersKnown = true;
             view.brokers(registered);
-            sayBrokers();
+            log.changes().brokersChanged();
+            sendBrokers();
             controller.brokersChanged(nowNs);
         }
 
         @Override
         public void ownKey(Optional<Entry> entry, long revision) {
             if (!isClosing && !isFailed) {
-                parts().session().ownKeySeen(entry, revision);
+                running().session().ownKeySeen(entry, revision);
             }
         }
 
         @Override
         public void decided(
                 PartitionId id, PartitionState proposed, IsrOutcome outcome, @Nullable PartitionState stored) {
-            lanes.tell(id, lane -> lane.isrResult(id, proposed, outcome, stored));
-            if (outcome == IsrOutcome.COMMITTED) {
-                log.isrChanged(view.nameOf(id), proposed);
-            }
+            lanes.send(id, lane -> lane.isrResult(id, proposed, outcome, stored));
         }
 
         @Override
         public void recordSeen(VersionedRecord record) {
-            parts().state().recordSeen(record);
+            running().state().recordSeen(record);
         }
 
         @Override
         public void registrationGone(String reason) {
-            parts().session().lose(reason);
+            running().session().lose(reason);
         }
 
         @Override
         public Transport transport() {
-            return parts().transport();
+            return running().transport();
         }
 
         @Override
-        public Handshakes hellos() {
-            return hellos;
+        public Handshakes handshakes() {
+            return handshakes;
         }
 
         @Override
@@ -556,17 +534,17 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
         @Override
         public void left(long epoch, String reason) {
-            log.leftOffice(epoch, reason);
+            log.resigned(epoch, reason);
         }
 
         @Override
         public void topicChanged(TopicState topic) {
-            parts().state().configured(topic);
+            running().state().configured(topic);
         }
 
         @Override
         public void topicDeleted(UUID topicId) {
-            parts().state().deleted(List.of(topicId));
+            running().state().deleted(List.of(topicId));
         }
 
         @Override
@@ -586,23 +564,84 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
         @Override
         public Optional<LogEnd> logEnd(PartitionId id) {
-            return parts().roles().logEnd(id);
+            return running().roles().logEnd(id);
         }
 
         @Override
         public void peerDead(int broker, long incarnation) {
-            log.peerDead(broker, incarnation);
-            lanes.tellAll(lane -> lane.peerDead(broker, incarnation));
+            log.changes().probeFailed(broker, incarnation, nowNs);
+            lanes.broadcast(lane -> lane.peerDead(broker, incarnation));
         }
 
         @Override
-        public void deposed(Replica dead, Set<Replica> witnesses) {
-            log.deposed(dead, witnesses);
+        public void evicted(Replica dead, Set<Replica> witnesses) {
+            log.evicted(dead, witnesses);
+        }
+
+        @Override
+        public ClusterView view() {
+            return view;
+        }
+
+        @Override
+        public ControllerSettings settings() {
+            return context.controller();
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return context.random();
+        }
+
+        @Override
+        public void reply(long connectionId, byte[] message) {
+            lanes.reply(connectionId, message);
+        }
+
+        @Override
+        public boolean admin(ControllerRequest request, long waitNs, Consumer<@Nullable AdminResult> result) {
+            return controller.admin(request, waitNs, result);
+        }
+
+        /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would look duplicate. */
+        @Override
+        public long nextProducerId() {
+            return PRODUCER_ID_MIN + context.random().nextLong(PRODUCER_ID_MIN);
+        }
+
+        @Override
+        public long controllerEpoch() {
+            return view.controllerEpoch();
+        }
+
+        @Override
+        public void statesFromController(
+                int broker, long epoch, List<VersionedRecord> records, List<UUID> deleted, boolean isAll) {
+            if (epoch > view.controllerEpoch()) {
+                context.maintenance().controllerEpochSeen(epoch);
+            }
+            view.controller(broker, epoch);
+            running().state().applyUpdate(records, deleted, isAll, nowNs);
+        }
+
+        @Override
+        public void confirmFailure(Replica process, Consumer<Boolean> verdict) {
+            running().detector().confirmFailure(process, verdict);
+        }
+
+        @Override
+        public Map<String, Long> counters() {
+            return log.counters();
+        }
+
+        @Override
+        public long incarnation() {
+            return lease.isHeld() ? handshakes.incarnation() : -1;
         }
 
         @Override
         public void linkLost(int broker, long incarnation) {
-            parts().deaths().connectionLost(broker, incarnation, nowNs);
+            running().detector().connectionLost(broker, incarnation, nowNs);
         }
     }
 }

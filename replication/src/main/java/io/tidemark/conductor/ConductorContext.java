@@ -13,19 +13,13 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * What a conductor is made with. Immutable.
+ * The dependencies and settings of a conductor.
  *
- * @param name of the agent and its thread
- * @param identity what the broker says of itself
- * @param coordination the service; not closed by the conductor
- * @param transports opens the conductor's network, on its thread
- * @param maintenance does the disk work
- * @param nanoClock the time
- * @param epochClock the time of day, noted where people read it
- * @param random chooses placements and ids, and spreads attempts
- * @param controller how it decides as controller where there is a choice
- * @param counters what the lane has counted
- * @param observer receives changes of state and leadership
+ * @param name the name of the agent and its thread
+ * @param coordination not closed by the conductor
+ * @param epochClock used for tombstones, never for leases
+ * @param random used for placements, ids and retry jitter
+ * @param counters the counters of the lanes
  */
 public record ConductorContext(
         String name,
@@ -40,18 +34,14 @@ public record ConductorContext(
         Supplier<Map<String, Long>> counters,
         ConductorObserver observer) {
     /**
-     * What a broker says of itself, but for what its start finds out.
+     * The broker's identity and cluster settings.
      *
-     * @param brokerId its id
-     * @param host the address that it advertises
-     * @param rack its failure zone, may be empty
-     * @param storageId names its data folder
-     * @param dataDirectory the folder, for messages
-     * @param sessionTtl the wished time to live of its sessions
-     * @param leaveTimeout how long the others may take to take over before it closes
-     * @param minIsrDefault minimum of in-sync replicas of topics whose creator names none
-     * @param isDeletionAllowed whether topics may be deleted
-     * @param outlivesSessions whether the lane goes on when a session ran out, until the broker can register again
+     * @param host the advertised host
+     * @param rack may be empty
+     * @param storageId identifies the data directory
+     * @param sessionTtl the requested session timeout
+     * @param leaveTimeout the time allowed for the handover in a controlled shutdown
+     * @param outlivesSessions whether the lanes keep serving between session expiry and the next registration
      */
     public record Identity(
             int brokerId,
@@ -64,13 +54,6 @@ public record ConductorContext(
             int minIsrDefault,
             boolean isDeletionAllowed,
             boolean outlivesSessions) {
-        /**
-         * What the broker registers.
-         *
-         * @param port that it is bound to
-         * @param lanes how many it has
-         * @return the profile
-         */
         BrokerProfile profile(int port, int lanes) {
             return new BrokerProfile(
                     brokerId, host, port, lanes, rack, storageId, dataDirectory, sessionTtl, outlivesSessions);

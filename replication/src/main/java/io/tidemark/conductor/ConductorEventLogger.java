@@ -1,13 +1,11 @@
 package io.tidemark.conductor;
 
-import io.tidemark.conductor.cluster.VersionedRecord;
+import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
-import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
 import java.util.Map;
 import java.util.Set;
@@ -18,16 +16,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * What the conductor tells operators: few lines, of which an ERROR means that somebody must act; and what it counts.
- * Written by the conductor, but for {@link #requestDropped} and {@link #conductorStandsStill}; {@link #counters} and
- * {@link #lastFailure} any thread.
+ * The conductor's log lines and counters. ERROR means that an operator must act. Any thread may call {@link #counters},
+ * {@link #lastFailure}, {@link #requestDropped} and {@link #conductorStalled}.
  */
 final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconciler.Events {
     private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
 
     private final int brokerId;
+    private final PartitionLogBatcher batcher;
+    private final ClusterChangeLogger changes;
     private final Supplier<Map<String, Long>> laneCounters;
     private final AtomicLong controllerTerms = new AtomicLong();
     private final AtomicLong droppedRequests = new AtomicLong();
@@ -35,25 +35,30 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     private final AtomicLong conductorStalls = new AtomicLong();
     private final AtomicLong unexpectedFailures = new AtomicLong();
     private volatile long brokenReplicas;
-    private volatile boolean hasGivenUp;
+    private volatile boolean hasFailed;
     private volatile String lastFailure = "";
 
-    /**
-     * Begins with nothing counted.
-     *
-     * @param brokerId names the broker in each line
-     * @param laneCounters what the lane counts
-     */
-    ConductorEventLogger(int brokerId, Supplier<Map<String, Long>> laneCounters) {
+    ConductorEventLogger(int brokerId, ClusterView view, Supplier<Map<String, Long>> laneCounters) {
         this.brokerId = brokerId;
         this.laneCounters = laneCounters;
+        this.batcher = new PartitionLogBatcher((level, line) -> {
+            if (level == Level.WARN) {
+                LOG.warn("{}; brokerId={}", line, brokerId);
+            } else {
+                LOG.info("{}; brokerId={}", line, brokerId);
+            }
+        });
+        this.changes = new ClusterChangeLogger(brokerId, view, batcher);
     }
 
-    /**
-     * Everything that the broker counts.
-     *
-     * @return values by name
-     */
+    ClusterChangeLogger changes() {
+        return changes;
+    }
+
+    void flush() {
+        batcher.flush();
+    }
+
     Map<String, Long> counters() {
         Map<String, Long> all = new TreeMap<>(laneCounters.get());
         all.put("controller.terms", controllerTerms.get());
@@ -61,97 +66,60 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         all.put("replicas.broken", brokenReplicas);
         all.put("lane.stalls", laneStalls.get());
         all.put("conductor.stalls", conductorStalls.get());
-        all.put("broker.failed", hasGivenUp ? 1L : 0L);
+        all.put("broker.failed", hasFailed ? 1L : 0L);
         return all;
     }
 
-    /**
-     * Why the last call to coordination failed.
-     *
-     * @return the text, empty if none failed
-     */
     String lastFailure() {
         return lastFailure;
     }
 
-    /**
-     * Says that a lane does nothing any more, or waits in vain for its disk.
-     *
-     * @param what which of them
-     */
-    void laneStandsStill(String what) {
+    void laneStalled(String what) {
         laneStalls.incrementAndGet();
-        LOG.error(
-                "broker {} gives up what it leads until {} moves again: a thread waits for the disk, or is lost; look"
-                        + " at the disk and at a thread dump",
+        LOG.warn(
+                "Broker {} resigned its leaderships: {} is stalled; if it does not resume, check the disk"
+                        + " and take a thread dump",
                 brokerId,
                 what);
     }
 
-    /** Says that the conductor does nothing any more. Any thread. */
-    void conductorStandsStill() {
+    void conductorStalled() {
         conductorStalls.incrementAndGet();
-        LOG.error(
-                "broker {} leaves the cluster until its conductor moves again: the thread of the conductor is lost, or"
-                        + " the host does not run the broker any more; look at a thread dump",
+        LOG.warn(
+                "Broker {} closed its session: its conductor is stalled, or the host does not call "
+                        + "invoke(); if it does not resume, take a thread dump",
                 brokerId);
     }
 
-    /**
-     * Says that a life of the broker began.
-     *
-     * @param registration what was written
-     */
     void registered(Registration registration) {
         LOG.info(
-                "broker {} is registered: incarnation={}, intactSince={}, clusterId={}",
+                "Broker {} registered: incarnation={}, intactSince={}, clusterId={}",
                 brokerId,
                 registration.broker().incarnation(),
                 registration.broker().intactSince(),
                 registration.clusterId());
     }
 
-    /**
-     * Says that the broker goes on without the coordination service.
-     *
-     * @param reason why
-     */
     void lapsed(String reason) {
         LOG.warn(
-                "broker {} has lost the coordination service and goes on with acks ALL only, until it can register"
-                        + " again: {}",
+                "Broker {} lost its coordination session and accepts only writes with acks ALL until it "
+                        + "registers again: {}",
                 brokerId,
                 reason);
     }
 
-    /**
-     * Says that the broker may do nothing until it is registered again.
-     *
-     * @param reason why
-     */
     void fenced(String reason) {
-        LOG.warn("broker {} is fenced until it is registered again: {}", brokerId, reason);
+        LOG.warn("Broker {} is fenced until it registers again: {}", brokerId, reason);
     }
 
-    /**
-     * Says that the broker needs its operator.
-     *
-     * @param reason what happened
-     * @param cause the failure, null if there is none
-     */
-    void gaveUp(String reason, @Nullable Throwable cause) {
-        hasGivenUp = true;
-        LOG.error("broker {} gives up its roles for good: {}; restart it", brokerId, reason, cause);
+    void brokerFailed(String reason, @Nullable Throwable cause) {
+        hasFailed = true;
+        LOG.error("Broker {} failed and stopped serving: {}; fix the cause and restart it", brokerId, reason, cause);
     }
 
-    /**
-     * Says that the registration could not be removed.
-     *
-     * @param cause why
-     */
-    void registrationLeft(Throwable cause) {
+    void deregistrationFailed(Throwable cause) {
         LOG.warn(
-                "broker {} could not remove its registration, which ends with its time to live: {}",
+                "Broker {} could not deregister and stays registered until its session expires: {}",
                 brokerId,
                 cause.getMessage());
     }
@@ -161,59 +129,36 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         lastFailure = String.valueOf(cause.getMessage());
         if (!(cause instanceof CoordinationException) && Long.bitCount(unexpectedFailures.incrementAndGet()) == 1) {
             LOG.warn(
-                    "broker {} retries after an unexpected exception: times={}",
+                    "Broker {} is retrying after an unexpected exception: times={}",
                     brokerId,
                     unexpectedFailures.get(),
                     cause);
         } else {
-            LOG.debug("broker {}: a call to coordination failed and is tried again", brokerId, cause);
+            LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
         }
     }
 
-    /**
-     * Says that a stored value is passed over.
-     *
-     * @param broken names its key
-     */
-    void brokenValue(MetadataFormatException broken) {
-        LOG.error("broker {} passes over a value that it cannot read: {}", brokerId, broken.getMessage());
+    void malformedValue(MetadataFormatException broken) {
+        LOG.error("Broker {} skipped a malformed value in the coordination store: {}", brokerId, broken.getMessage());
     }
 
-    /**
-     * Says that a request was no request.
-     *
-     * @param broken what was wrong with it
-     */
-    void brokenRequest(RuntimeException broken) {
-        LOG.warn("broker {} dropped a request that it cannot read: {}", brokerId, broken.getMessage());
+    void malformedRequest(RuntimeException broken) {
+        LOG.warn("Broker {} dropped a malformed request: {}", brokerId, broken.getMessage());
     }
 
-    /** Counts a request that found too many before it. Any thread. */
     void requestDropped() {
         droppedRequests.incrementAndGet();
     }
 
-    /**
-     * Notes how many replicas stand still.
-     *
-     * @param count those whose logs failed or could not be opened
-     */
     void brokenReplicas(int count) {
         if (brokenReplicas != count) {
             brokenReplicas = count;
         }
     }
 
-    /**
-     * Says that a replica stands still.
-     *
-     * @param partition its name
-     * @param cause why
-     */
     void logFailed(String partition, Throwable cause) {
         LOG.error(
-                "broker {} cannot go on with partition {}, whose log has failed: others take over, and the log is"
-                        + " opened again by itself; check the disk",
+                "Broker {} took its replica of {} offline: the log failed and will be reopened; check the" + " disk",
                 brokerId,
                 partition,
                 cause);
@@ -222,8 +167,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     @Override
     public void openFailed(TopicPartition topicPartition, Throwable cause) {
         LOG.error(
-                "broker {} cannot open the log of {}: it takes no role for this partition until it can, and tries again"
-                        + " by itself; check the disk",
+                "Broker {} cannot open the log of {}: the replica is offline until a retry succeeds; "
+                        + "check the disk",
                 brokerId,
                 topicPartition,
                 cause);
@@ -232,7 +177,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     @Override
     public void deleteFailed(TopicPartition topicPartition, Throwable cause) {
         LOG.warn(
-                "the log of a deleted topic cannot be deleted: brokerId={}, log={}, {}; the next start tries again",
+                "Broker {} cannot delete the log of {}: {}; the next start retries",
                 brokerId,
                 topicPartition,
                 String.valueOf(cause.getMessage()));
@@ -240,123 +185,47 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     @Override
     public void leftoverDeleted(TopicPartition topicPartition, UUID topicId) {
-        LOG.info(
-                "deleted the log of a topic that was deleted while this broker was away: brokerId={}, log={},"
-                        + " topicId={}",
-                brokerId,
-                topicPartition,
-                topicId);
+        deleted(topicPartition, topicId, "the topic was deleted while this broker was offline");
     }
 
     @Override
-    public void movedAwayDeleted(TopicPartition topicPartition, UUID topicId) {
-        LOG.info(
-                "deleted the log of a replica that was moved to other brokers: brokerId={}, log={}, topicId={}",
-                brokerId,
-                topicPartition,
-                topicId);
+    public void reassignedDeleted(TopicPartition topicPartition, UUID topicId) {
+        deleted(topicPartition, topicId, "the replica was reassigned to other brokers");
+    }
+
+    private void deleted(TopicPartition partition, UUID topicId, String reason) {
+        batcher.addWithBackoff("Deleted the log of", partition.toString(), " with topicId=" + topicId, reason);
     }
 
     @Override
-    public void straySetAside(TopicPartition topicPartition, UUID topicId) {
+    public void strayQuarantined(TopicPartition topicPartition, UUID topicId) {
         LOG.warn(
-                "set aside a log that no record gives to this broker, and whose topic is not known to be deleted:"
-                        + " brokerId={}, log={}, topicId={}; look at the folder that ends with -stray and delete it",
+                "Broker {} quarantined the log of {}: it is not assigned to this broker, and no deletion "
+                        + "or reassignment explains that; topicId={}; inspect the directory ending in -stray before"
+                        + " deleting it",
                 brokerId,
                 topicPartition,
                 topicId);
     }
 
-    /**
-     * Traces a record.
-     *
-     * @param before what was known before, null if nothing was
-     * @param record the newest of its partition
-     */
-    void recordLearnt(@Nullable VersionedRecord before, VersionedRecord record) {
-        LOG.debug("broker {} learnt {} of {}", brokerId, record.state(), record.id());
-        RecordLoss loss = record.state().loss();
-        boolean isNews = before != null && !before.state().loss().equals(loss);
-        if (isNews && record.state().leader().broker() == brokerId) {
-            LOG.warn(
-                    "broker {} leads {}-{} although it may lack committed records, since nobody else could:"
-                            + " leaderEpoch={}, lostFrom={}; consumers that had read beyond are told",
-                    brokerId,
-                    record.topic().name(),
-                    record.id().partition(),
-                    loss.leaderEpoch(),
-                    loss.fromOffset() < 0 ? "not known yet" : Long.toString(loss.fromOffset()));
-        }
+    void evicted(Replica controller, Set<Replica> witnesses) {
+        LOG.info("Broker {} evicted controller {}: it is down; witnesses={}", brokerId, controller, witnesses);
     }
 
-    /**
-     * Says that this broker changed an ISR.
-     *
-     * @param partition its name
-     * @param state the record that was written
-     */
-    void isrChanged(String partition, PartitionState state) {
-        LOG.info(
-                "broker {} wrote the record of {}: isr={}, elr={}, durability={}",
-                brokerId,
-                partition,
-                state.isr(),
-                state.elr(),
-                state.durability());
-    }
-
-    /**
-     * Says that a process was proven to be gone.
-     *
-     * @param broker its id
-     * @param incarnation its registration number
-     */
-    void peerDead(int broker, long incarnation) {
-        LOG.info("broker {} found broker {} dead: incarnation={}", brokerId, broker, incarnation);
-    }
-
-    /**
-     * Says that the key of a dead controller was deleted by this broker.
-     *
-     * @param controller its process
-     * @param witnesses who found it dead besides this broker
-     */
-    void deposed(Replica controller, Set<Replica> witnesses) {
-        LOG.info("broker {} deposed the dead controller {}: witnesses={}", brokerId, controller, witnesses);
-    }
-
-    /**
-     * Says that this broker is controller.
-     *
-     * @param epoch its term
-     */
     void elected(long epoch) {
         controllerTerms.incrementAndGet();
-        LOG.info("broker {} is controller: epoch={}", brokerId, epoch);
+        LOG.info("Broker {} was elected controller: epoch={}", brokerId, epoch);
     }
 
-    /**
-     * Says that this broker is not controller any more.
-     *
-     * @param epoch the term that ended
-     * @param reason why
-     */
-    void leftOffice(long epoch, String reason) {
-        LOG.info("broker {} is not controller any more: epoch={}, reason={}", brokerId, epoch, reason);
+    void resigned(long epoch, String reason) {
+        LOG.info("Broker {} resigned as controller: epoch={}, reason={}", brokerId, epoch, reason);
     }
 
-    /** Says that this broker hands over what it leads, and then leaves. */
     void leaving() {
-        LOG.info("broker {} is leaving: the others take over what it leads", brokerId);
+        LOG.info("Broker {} is shutting down: moving its leaderships to other brokers", brokerId);
     }
 
-    /**
-     * Says that something in an inbox is not done.
-     *
-     * @param key the inbox
-     * @param reason what, where, what to do
-     */
     void inboxRejected(Key key, String reason) {
-        LOG.warn("broker {} as controller refuses a part of an inbox: key={}: {}", brokerId, key, reason);
+        LOG.warn("Controller {} rejected an admin request: key={}: {}", brokerId, key, reason);
     }
 }

@@ -6,49 +6,37 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
 /**
- * The entrance of an agent: commands of other threads, run by the agent in the order in which they came.
+ * A non-blocking FIFO queue of commands for an agent. Its users limit their work in flight (one proposal per partition,
+ * the conductor's own coordination calls, a fixed number of forwarded requests), so an overflow is a bug and fails the
+ * broker.
  *
- * <p><b>Threading:</b> {@link #execute} and {@link #close} any thread; the rest the agent's. Never blocks. What is in
- * it is bounded by what its users may have under way (one proposal for each partition, the calls to coordination that
- * the conductor itself began, a fixed number of forwarded requests), so a full queue is a broken invariant: it is
- * remembered, and the agent fences itself.
+ * <p><b>Threading:</b> any thread may call {@link #execute}, {@link #drains} and {@link #close}; the other methods
+ * belong to the agent.
  */
 public final class ConductorQueue implements Executor {
-    /** Commands that may wait. */
     static final int CAPACITY = 64 * 1024;
 
     private final String owner;
     private final ManyToOneConcurrentArrayQueue<Runnable> commands;
     private volatile Runnable wakeUp = () -> {};
-    private volatile boolean isOverflown;
+    private volatile boolean hasOverflowed;
     private volatile boolean isClosed;
     private final AtomicLong drains = new AtomicLong();
 
-    /**
-     * Makes an empty queue.
-     *
-     * @param owner names the agent in messages
-     * @param capacity commands that may wait, at least 1
-     */
     public ConductorQueue(String owner, int capacity) {
         this.owner = owner;
         this.commands = new ManyToOneConcurrentArrayQueue<>(capacity);
     }
 
-    /**
-     * Sets how the agent is woken. Until then it does not sleep.
-     *
-     * @param task may be run by any thread
-     */
+    /** Sets the thread-safe task that wakes the agent, which must not park before this call. */
     void wakeUp(Runnable task) {
         wakeUp = task;
     }
 
     /**
-     * Leaves a command and wakes the agent. After {@link #close} it does nothing.
+     * Enqueues a command and wakes the agent. Does nothing after {@link #close}.
      *
-     * @param command run by the agent
-     * @throws RejectedExecutionException if the queue is full; the agent then fences itself
+     * @throws RejectedExecutionException if the queue is full
      */
     @Override
     public void execute(Runnable command) {
@@ -56,7 +44,7 @@ public final class ConductorQueue implements Executor {
             return;
         }
         if (!commands.offer(command)) {
-            isOverflown = true;
+            hasOverflowed = true;
             wakeUp.run();
             throw new RejectedExecutionException(
                     "command queue is full: owner=" + owner + ", capacity=" + commands.capacity());
@@ -64,12 +52,6 @@ public final class ConductorQueue implements Executor {
         wakeUp.run();
     }
 
-    /**
-     * Runs commands that wait.
-     *
-     * @param limit most commands to run
-     * @return how many ran
-     */
     public int drain(int limit) {
         // One writer.
         drains.setRelease(drains.getPlain() + 1);
@@ -85,25 +67,15 @@ public final class ConductorQueue implements Executor {
         return count;
     }
 
-    /**
-     * How often commands were asked for, which an agent does whenever it moves. Any thread.
-     *
-     * @return a number that grows
-     */
+    /** Returns the number of calls to {@link #drain}, as a progress counter for the watchdog. */
     long drains() {
         return drains.get();
     }
 
-    /**
-     * Whether a command was ever refused.
-     *
-     * @return true for ever after
-     */
-    boolean isOverflown() {
-        return isOverflown;
+    boolean hasOverflowed() {
+        return hasOverflowed;
     }
 
-    /** Drops later commands, since nobody runs them any more. */
     void close() {
         isClosed = true;
     }

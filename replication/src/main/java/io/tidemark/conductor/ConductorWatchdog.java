@@ -6,10 +6,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the session of a broker whose conductor stands still. The coordination client would renew it for ever, and the
- * cluster would keep a leader whose ISRs nobody changes, or a controller that does nothing. When the conductor moves
- * again it finds its session over and registers anew. Used by one thread, which is not the conductor's, but for
- * {@link #guard}.
+ * Closes the session of a broker whose conductor is stalled. Otherwise the coordination client would keep renewing it,
+ * leaving a leader that cannot change its ISRs or an inactive controller. The conductor registers again when it
+ * resumes. Used by one thread other than the conductor's.
  */
 final class ConductorWatchdog {
     private final ConductorEventLogger log;
@@ -18,45 +17,29 @@ final class ConductorWatchdog {
     private final Watchdog watchdog;
     private volatile @Nullable BrokerSession session;
 
-    /**
-     * Begins to watch.
-     *
-     * @param moves grows while the conductor moves, which it does without being told
-     * @param context has the time to live of a session: that long it may stand still, but at least two seconds
-     * @param lease names the current incarnation
-     * @param log is told
-     */
-    ConductorWatchdog(LongSupplier moves, ConductorContext context, LeaseHolder lease, ConductorEventLogger log) {
+    ConductorWatchdog(LongSupplier progress, ConductorContext context, LeaseHolder lease, ConductorEventLogger log) {
         this.log = log;
         this.observer = context.observer();
         this.lease = lease;
         this.watchdog = new Watchdog(
-                moves,
+                progress,
                 () -> true,
-                Watchdog.patienceNs(context.identity().sessionTtl().toNanos()));
+                Watchdog.timeoutNs(context.identity().sessionTtl().toNanos()));
     }
 
-    /**
-     * Names what there is to end. The conductor, before it registers.
-     *
-     * @param own the session of this broker
-     */
-    void guard(BrokerSession own) {
+    /** Sets the session to close. Called by the conductor before it registers. */
+    void watch(BrokerSession own) {
         session = own;
     }
 
-    /**
-     * Looks at the conductor. To be called many times within a session's time to live.
-     *
-     * @param nowNs the time
-     */
-    void look(long nowNs) {
+    /** Must be called many times per session timeout. */
+    void check(long nowNs) {
         BrokerSession guarded = session;
         // Read first: the conductor may resume and register again at any moment.
         long incarnation = lease.incarnation();
-        if (watchdog.isStill(nowNs) && guarded != null && guarded.giveUp()) {
+        if (watchdog.isStalled(nowNs) && guarded != null && guarded.abandon()) {
             observer.fenced(incarnation, "the conductor is stalled, or the host does not call invoke()");
-            log.conductorStandsStill();
+            log.conductorStalled();
         }
     }
 }

@@ -10,8 +10,8 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
-import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -34,92 +34,51 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the requests that the lane forwards and answers them. Owned by the conductor.
+ * Handles the requests that lanes forward to the conductor.
  *
- * <p>UpdateStates is fenced by the controller's epoch: a message of an older controller than one seen before changes
- * nothing. Within one epoch records may come twice or in any order, since each carries its own epochs.
+ * <p>UpdateStates is fenced by the controller epoch. Within an epoch, partition states may arrive twice or out of
+ * order, because each carries its own epochs.
  */
 final class ControlRequests {
     /** Highest epoch of an idempotent producer before it gets a new id. */
     private static final short PRODUCER_EPOCH_MAX = Short.MAX_VALUE - 1;
 
-    /** Longest time that the answer to an admin request may wait for brokers, whatever the client asks for. */
+    /** Caps the time for which an admin request waits for brokers. */
     private static final int ADMIN_WAIT_MAX_MS = 300_000;
 
     private static final long MILLISECOND_NS = 1_000_000L;
 
-    /** What the conductor does about them. */
+    /** The conductor operations that the requests need. */
     interface Host {
-        /**
-         * Sends an answer.
-         *
-         * @param connectionId where the request came from
-         * @param message the encoded answer
-         */
         void reply(long connectionId, byte[] message);
 
         /**
-         * Makes a change of the cluster if this broker is the controller.
+         * Submits a request to the local controller.
          *
-         * @param wish the change
-         * @param waitNs how long the answer may wait for brokers to know of new replicas
-         * @param result is given the result; null if the term ended before
-         * @return false if this broker is not the controller; the result is not used then
+         * @param waitNs how long to wait for brokers to acknowledge new replicas
+         * @param result receives the result, or null if the term ends first
+         * @return false, without a result, if this broker is not the controller
          */
-        boolean admin(ControllerRequest wish, long waitNs, Consumer<@Nullable AdminResult> result);
+        boolean admin(ControllerRequest change, long waitNs, Consumer<@Nullable AdminResult> result);
 
-        /**
-         * Returns a new producer id.
-         */
         long nextProducerId();
 
-        /**
-         * The highest controller epoch seen.
-         *
-         * @return the epoch
-         */
+        /** The highest controller epoch seen. */
         long controllerEpoch();
 
-        /**
-         * A controller that is not older than any seen sent records.
-         *
-         * @param broker its id
-         * @param epoch its term
-         * @param records the records
-         * @param deleted ids of deleted topics
-         * @param isAll whether it has told of all topics now that it knows
-         */
+        /** Applies an update from the current controller; {@code isAll} marks the end of a full update. */
         void statesFromController(
                 int broker, long epoch, List<VersionedRecord> records, List<UUID> deleted, boolean isAll);
 
-        /**
-         * Says whether this broker has found a process dead by itself, now or within a short time.
-         *
-         * @param process the process
-         * @param verdict is given true as soon as it has, false if it has not
-         */
-        void testify(Replica process, Consumer<Boolean> verdict);
+        /** Reports, possibly after a short wait, whether this broker has itself found a process dead. */
+        void confirmFailure(Replica process, Consumer<Boolean> verdict);
 
-        /**
-         * What this broker has counted.
-         *
-         * @return values by name
-         */
         Map<String, Long> counters();
 
-        /**
-         * This broker's life.
-         *
-         * @return its incarnation, -1 while it is not registered
-         */
+        /** Returns the incarnation, or -1 while unregistered. */
         long incarnation();
 
-        /**
-         * Where the log of one of this broker's replicas ends.
-         *
-         * @param id the partition
-         * @return empty if the log is not open, or has failed
-         */
+        /** Returns the end of a local log; empty if it is not open or has failed. */
         Optional<LogEnd> logEnd(PartitionId id);
     }
 
@@ -130,27 +89,13 @@ final class ControlRequests {
     private final MessageWriter writer = new MessageWriter();
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
 
-    /**
-     * Makes the decoder.
-     *
-     * @param brokerId this broker
-     * @param minIsrDefault minimum of in-sync replicas of topics whose creator names none
-     * @param host the conductor
-     */
     ControlRequests(int brokerId, int minIsrDefault, Host host) {
         this.brokerId = brokerId;
         this.minIsrDefault = minIsrDefault;
         this.host = host;
     }
 
-    /**
-     * Handles one request.
-     *
-     * @param connectionId where it came from
-     * @param templateId its kind
-     * @param message SBE message header and message
-     * @throws WireFormatException if the bytes are no such message
-     */
+    /** Handles a message that starts with its SBE header; throws {@link WireFormatException} if it is malformed. */
     void handle(long connectionId, int templateId, byte[] message) {
         buffer.wrap(message);
         switch (templateId) {
@@ -164,7 +109,7 @@ final class ControlRequests {
                         connectionId,
                         reader.describeBrokerRequest(buffer, 0, message.length).correlationId());
             case WitnessRequestDecoder.TEMPLATE_ID ->
-                testify(connectionId, reader.witnessRequest(buffer, 0, message.length));
+                confirmFailure(connectionId, reader.witnessRequest(buffer, 0, message.length));
             default -> throw new WireFormatException("not a request for the conductor: templateId=" + templateId);
         }
     }
@@ -172,11 +117,11 @@ final class ControlRequests {
     private void admin(long connectionId, AdminRequestDecoder request) {
         final long correlationId = request.correlationId();
         AdminCommand command = AdminCommand.decode(request);
-        ControllerRequest wish;
+        ControllerRequest change;
         try {
-            wish = AdminCommands.wish(command, minIsrDefault);
+            change = AdminCommands.toRequest(command, minIsrDefault);
         } catch (IllegalArgumentException rejected) {
-            answer(
+            reply(
                     connectionId,
                     correlationId,
                     AdminReply.of(ErrorCode.INVALID_REQUEST, String.valueOf(rejected.getMessage())));
@@ -184,14 +129,14 @@ final class ControlRequests {
         }
         long waitNs = Math.min(Math.max(0, command.timeoutMs()), ADMIN_WAIT_MAX_MS) * MILLISECOND_NS;
         boolean isController = host.admin(
-                wish, waitNs, result -> answer(connectionId, correlationId, AdminCommands.answer(result, brokerId)));
+                change, waitNs, result -> reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId)));
         if (!isController) {
-            answer(connectionId, correlationId, AdminCommands.answer(null, brokerId));
+            reply(connectionId, correlationId, AdminCommands.toReply(null, brokerId));
         }
     }
 
-    private void answer(long connectionId, long correlationId, AdminReply answer) {
-        answer.encode(writer, correlationId);
+    private void reply(long connectionId, long correlationId, AdminReply reply) {
+        reply.encode(writer, correlationId);
         host.reply(connectionId, writer.copy());
     }
 
@@ -200,7 +145,7 @@ final class ControlRequests {
         long previousId = request.previousProducerId();
         short previousEpoch = request.previousEpoch();
         if (previousId >= 0 && previousEpoch >= 0 && previousEpoch < PRODUCER_EPOCH_MAX) {
-            // Ids are not shared, so that whoever has one may raise its epoch.
+            // Producer ids are not shared, so the holder may bump its epoch.
             replyProducerId(connectionId, correlationId, previousId, (short) (previousEpoch + 1));
             return;
         }
@@ -234,7 +179,7 @@ final class ControlRequests {
                 code = ErrorCode.INVALID_REQUEST;
             }
         }
-        // What is not open yet is left out, and asked for again.
+        // Logs that are not open yet are omitted; the controller retries.
         Map<PartitionId, LogEnd> ends = new LinkedHashMap<>();
         asked.forEach(id -> host.logEnd(id).ifPresent(end -> ends.put(id, end)));
         UpdateStatesReplyEncoder.LogEndsEncoder group = writer.updateStatesReply()
@@ -251,7 +196,7 @@ final class ControlRequests {
         host.reply(connectionId, writer.copy());
     }
 
-    /** The records of a request; those whose log ends are asked for are added to a list. */
+    /** Decodes the partition states, and adds the partitions whose log end is requested to {@code asked}. */
     private static List<VersionedRecord> decode(UpdateStatesRequestDecoder request, List<PartitionId> asked) {
         List<VersionedRecord> records = new ArrayList<>();
         for (UpdateStatesRequestDecoder.StatesDecoder state : request.states()) {
@@ -272,7 +217,7 @@ final class ControlRequests {
         return records;
     }
 
-    /** Stands behind the records in the message, so they must have been read. */
+    /** Must be called after the states are decoded, because SBE groups are read in order. */
     private static List<UUID> deleted(UpdateStatesRequestDecoder request) {
         List<UUID> topicIds = new ArrayList<>();
         for (UpdateStatesRequestDecoder.DeletedDecoder deleted : request.deleted()) {
@@ -281,14 +226,14 @@ final class ControlRequests {
         return topicIds;
     }
 
-    private void testify(long connectionId, WitnessRequestDecoder request) {
+    private void confirmFailure(long connectionId, WitnessRequestDecoder request) {
         long correlationId = request.correlationId();
         if (request.brokerId() < 0 || request.incarnation() < 0) {
             throw new WireFormatException("no such process: message=WitnessRequest, brokerId=" + request.brokerId()
                     + ", incarnation=" + request.incarnation());
         }
         Replica process = new Replica(request.brokerId(), request.incarnation());
-        host.testify(process, isDead -> {
+        host.confirmFailure(process, isDead -> {
             writer.witnessReply()
                     .correlationId(correlationId)
                     .brokerId(process.broker())

@@ -21,46 +21,34 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Brings back the replicas whose logs failed or could not be opened, without a restart of the process. Each log is
- * tried again, with longer pauses the more often it fails; what it lacks then is fetched from the leader.
+ * Recovers replicas whose logs failed or could not be opened, without a process restart. Each log is reopened with
+ * exponential backoff and then catches up from the leader. The cluster must first stop relying on it:
+ * <ul>
+ * <li>A leader persists the loss and registers under a new incarnation, which triggers a failover and makes its old ISR
+ * and ELR entries ineligible.
+ * <li>A member of the ISR or ELR waits for the leader to remove it, and registers again if that takes too long.
+ * <li>An out-of-sync follower only waits for the backoff.
+ * </ul>
  *
- * <p>Before that the cluster must not count on it any more. How it is told depends on what the record says:
+ * <p>A log that could not be opened has lost no acknowledged data and is simply retried. The broker registers again
+ * only if it leads the partition and another ISR or ELR member is available.
  *
- * <table>
- *   <caption>What becomes of a broken replica</caption>
- *   <tr><th>the newest record</th><th>what is done</th></tr>
- *   <tr><td>has it as leader</td><td>this broker ends its registration, and begins a new life; the controller sees that
- *       as any death, and has others lead. The folder has noted the loss, so no entry of the old life is
- *       electable</td></tr>
- *   <tr><td>has it in ISR or ELR</td><td>its leader drops it, since it does not fetch; if that takes too long, a new
- *       life</td></tr>
- *   <tr><td>has it as a follower that is not in sync</td><td>the log is opened again when its pause is over</td></tr>
- * </table>
+ * <p>Reopening does not repair corruption. Once the replica is ineligible and another broker leads, a corrupt log is
+ * quarantined and fetched again. Otherwise it may be the only copy and is left to the operator.
  *
- * <p>A log that could not even be opened has lost nothing that it had promised, and is simply tried again. Only if it
- * leads, and another member of ISR or ELR is there, this broker gives way.
- *
- * <p>Damaged bytes do not come back by opening the log again. As soon as nobody counts on such a replica, and another
- * broker leads, its log is set aside and an empty one filled from the leader. Where no other member of ISR or ELR is
- * there, nothing is given up: it may be the only copy, and an operator has to decide.
- *
- * <p>Whoever may have lost something comes back only in a later leader epoch than the one in which that happened. In it
- * this broker has fetched nothing yet; so no leader takes it into the ISR by what the log had before, however long the
- * write that does so was on its way. If no election begins such an epoch, this broker does, under the same leader.
- * Owned by the conductor.
+ * <p>A replica that may have lost data resumes only in a later leader epoch, so that a delayed ISR write cannot add it
+ * on the strength of earlier fetches. If no election starts such an epoch, this broker bumps the epoch itself.
  */
 final class FailedReplicas {
-    /** Pause before a log is tried for the first time. */
     static final long PAUSE_MIN_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Longest pause between two tries. */
     static final long PAUSE_MAX_NS = TimeUnit.MINUTES.toNanos(1);
 
     /** How long the leader may take to drop a member that does not fetch. */
     static final long DROP_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
-    /** A log that worked for this long begins with the first pause again. */
-    static final long FORGOTTEN_NS = TimeUnit.HOURS.toNanos(1);
+    /** The backoff is reset after this long without a failure. */
+    static final long BACKOFF_RESET_NS = TimeUnit.HOURS.toNanos(1);
 
     private final ClusterView view;
     private final RoleDriver roles;
@@ -68,12 +56,11 @@ final class FailedReplicas {
     private final Coordination coordination;
     private final BrokerDirectory directory;
     private final Consumer<String> newIncarnation;
-    private final Map<PartitionId, Trouble> troubles = new HashMap<>();
+    private final Map<PartitionId, Recovery> recoveries = new HashMap<>();
     private Consumer<VersionedRecord> onRecord = record -> {};
     private boolean isLeaving;
 
-    /** What is known of a log that failed. */
-    private static final class Trouble {
+    private static final class Recovery {
         private boolean isBroken;
         private boolean isWriting;
         /** The latest leader epoch in which the log may have been used. */
@@ -84,16 +71,6 @@ final class FailedReplicas {
         private long pauseNs = PAUSE_MIN_NS;
     }
 
-    /**
-     * Begins with nothing broken.
-     *
-     * @param view the known records
-     * @param roles has the replicas
-     * @param calls continues calls on the conductor
-     * @param coordination the service
-     * @param directory notes losses
-     * @param newIncarnation ends the registration, so that a new one begins; is given the reason
-     */
     FailedReplicas(
             ClusterView view,
             RoleDriver roles,
@@ -109,21 +86,11 @@ final class FailedReplicas {
         this.newIncarnation = newIncarnation;
     }
 
-    /**
-     * Sets who takes the records that are written here.
-     *
-     * @param action run on the conductor
-     */
+    /** Sets the receiver of the partition states that this class writes. */
     void onRecord(Consumer<VersionedRecord> action) {
         onRecord = action;
     }
 
-    /**
-     * Does what is due.
-     *
-     * @param nowNs now
-     * @return count of things done
-     */
     int tick(long nowNs) {
         List<PartitionId> broken = roles.broken();
         Replica self = roles.self();
@@ -137,22 +104,22 @@ final class FailedReplicas {
                 continue;
             }
             PartitionState state = record.state();
-            Trouble trouble = troubles.computeIfAbsent(id, key -> new Trouble());
-            if (!trouble.isBroken) {
-                begin(trouble, nowNs);
-                trouble.leaderEpoch = state.leaderEpoch();
+            Recovery recovery = recoveries.computeIfAbsent(id, key -> new Recovery());
+            if (!recovery.isBroken) {
+                begin(recovery, nowNs);
+                recovery.leaderEpoch = state.leaderEpoch();
             }
-            if (mustGiveWay(record, trouble, self, nowNs)) {
-                // The next life begins with a pause, in which it learns who leads now.
-                trouble.isBroken = false;
-                leave("a log that others count on cannot be used: partition=" + view.nameOf(id));
+            if (needsFailover(record, recovery, self, nowNs)) {
+                // The new incarnation starts with a backoff, during which it learns the new leader.
+                recovery.isBroken = false;
+                reregister("the log of a leader or electable replica has failed: partition=" + view.nameOf(id));
                 return count + 1;
             }
-            if (trouble.dueNs - nowNs <= 0 && !trouble.isWriting && !isCountedOn(state, id, self)) {
-                if (!hasLost(id) || state.leaderEpoch() > trouble.leaderEpoch) {
-                    mend(id, trouble, state);
+            if (recovery.dueNs - nowNs <= 0 && !recovery.isWriting && !isElectable(state, id, self)) {
+                if (!hasLost(id) || state.leaderEpoch() > recovery.leaderEpoch) {
+                    recover(id, recovery, state);
                 } else if (!state.lacksLossOffset()) {
-                    beginEpoch(record, trouble, nowNs);
+                    beginEpoch(record, recovery, nowNs);
                 }
                 count++;
             }
@@ -160,10 +127,10 @@ final class FailedReplicas {
         return count;
     }
 
-    /** Fails if the known record is old: the leader may have taken this replica in since, and counts on its log. */
-    private void beginEpoch(VersionedRecord record, Trouble trouble, long nowNs) {
-        trouble.isWriting = true;
-        trouble.dueNs = nowNs + PAUSE_MIN_NS;
+    /** The write conflicts if the known state is stale: the leader may since have added this replica to the ISR. */
+    private void beginEpoch(VersionedRecord record, Recovery recovery, long nowNs) {
+        recovery.isWriting = true;
+        recovery.dueNs = nowNs + PAUSE_MIN_NS;
         PartitionState next = record.state().withNextEpoch();
         Txn write = Txn.builder()
                 .update(
@@ -174,17 +141,17 @@ final class FailedReplicas {
         calls.then(
                 coordination.commit(write),
                 result -> {
-                    trouble.isWriting = false;
+                    recovery.isWriting = false;
                     if (result instanceof TxnResult.Committed committed) {
-                        trouble.dueNs = nowNs;
+                        recovery.dueNs = nowNs;
                         onRecord.accept(record.with(next, committed.versions().get(0)));
                     }
                 },
-                failure -> trouble.isWriting = false);
+                failure -> recovery.isWriting = false);
     }
 
-    private void mend(PartitionId id, Trouble trouble, PartitionState state) {
-        trouble.isBroken = false;
+    private void recover(PartitionId id, Recovery recovery, PartitionState state) {
+        recovery.isBroken = false;
         if (roles.isCorrupt(id) && isLedByAnother(state, roles.self())) {
             roles.renew(id);
         } else {
@@ -192,36 +159,36 @@ final class FailedReplicas {
         }
     }
 
-    private static void begin(Trouble trouble, long nowNs) {
-        if (trouble.sinceNs != 0 && nowNs - trouble.sinceNs > FORGOTTEN_NS) {
-            trouble.pauseNs = PAUSE_MIN_NS;
+    private static void begin(Recovery recovery, long nowNs) {
+        if (recovery.sinceNs != 0 && nowNs - recovery.sinceNs > BACKOFF_RESET_NS) {
+            recovery.pauseNs = PAUSE_MIN_NS;
         }
-        trouble.isBroken = true;
-        trouble.sinceNs = nowNs;
-        trouble.dueNs = nowNs + trouble.pauseNs;
-        trouble.pauseNs = Math.min(2 * trouble.pauseNs, PAUSE_MAX_NS);
+        recovery.isBroken = true;
+        recovery.sinceNs = nowNs;
+        recovery.dueNs = nowNs + recovery.pauseNs;
+        recovery.pauseNs = Math.min(2 * recovery.pauseNs, PAUSE_MAX_NS);
     }
 
-    /** Whether others must take over, which the end of this life brings about. */
-    private boolean mustGiveWay(VersionedRecord record, Trouble trouble, Replica self, long nowNs) {
+    /** Returns whether the broker must register again to trigger a failover. */
+    private boolean needsFailover(VersionedRecord record, Recovery recovery, Replica self, long nowNs) {
         PartitionState state = record.state();
         PartitionId id = record.id();
         if (roles.failedIn(id) >= 0) {
-            return isCountedOn(state, id, self)
-                    && (state.leader().equals(self) || nowNs - trouble.sinceNs > DROP_MAX_NS);
+            return isElectable(state, id, self)
+                    && (state.leader().equals(self) || nowNs - recovery.sinceNs > DROP_MAX_NS);
         }
-        // It could not even be opened. Who else has everything may lead as soon as this broker does not.
-        return (state.leader().equals(self) || isCountedOn(state, id, self))
+        // The log was never opened. A failover helps only if another complete replica is registered.
+        return (state.leader().equals(self) || isElectable(state, id, self))
                 && Stream.concat(state.isr().stream(), state.elr().stream())
                         .anyMatch(member -> member.broker() != self.broker()
                                 && view.registrations().containsKey(member.broker()));
     }
 
     /**
-     * Whether the record trusts in what the log had before it failed, or was found damaged: then this broker may be
-     * elected by it. What the folder has noted of a loss counts from the next registration on, and not before.
+     * Returns whether the replica is still electable on the strength of data that it may have lost. A persisted loss
+     * takes effect only with the next registration.
      */
-    private boolean isCountedOn(PartitionState state, PartitionId id, Replica self) {
+    private boolean isElectable(PartitionState state, PartitionId id, Replica self) {
         if (!hasLost(id)) {
             return false;
         }
@@ -230,7 +197,7 @@ final class FailedReplicas {
         return Math.max(state.isrIncarnation(self.broker()), state.elrIncarnation(self.broker())) >= trustedSince;
     }
 
-    /** A log that could not even be opened has what it had, unless it is damaged. */
+    /** A log that failed to open is intact unless it is corrupt. */
     private boolean hasLost(PartitionId id) {
         return roles.failedIn(id) >= 0 || roles.isCorrupt(id);
     }
@@ -242,8 +209,8 @@ final class FailedReplicas {
                 && leader.incarnation() == state.leader().incarnation();
     }
 
-    /** The loss is noted first, so that the next registration says that nothing of this life is to be counted on. */
-    private void leave(String reason) {
+    /** Persists the loss first, so that the next registration declares this incarnation's data unreliable. */
+    private void reregister(String reason) {
         isLeaving = true;
         calls.then(
                 directory.noteLoss(),

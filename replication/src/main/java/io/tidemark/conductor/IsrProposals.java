@@ -33,59 +33,36 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the ISR changes that this broker's leaders ask for, each by one conditional transaction, and tells the lane
- * what became of it, but only when that is certain.
+ * Writes each ISR change of this broker's leaders in one conditional transaction, and reports the outcome to the lane
+ * once it is certain.
  *
- * <p>Conditions of a write: the record has the version that the proposal was made from; this broker is registered, and
- * under this incarnation; a replica that joins is registered as RUNNING under the incarnation that joins. The
- * registration's key is deleted and made again over time, so its version alone does not tell one life from another;
- * the counter {@code /brokers/incarnations/<id>}, which is never deleted, does, and both are checked.
+ * <p>A write requires that the partition state is unchanged, that this broker is registered under this incarnation, and
+ * that a joining replica is RUNNING under the incarnation that joins. Registration keys are deleted and recreated, so
+ * their version does not identify an incarnation; the permanent counter {@code /brokers/incarnations/<id>} is checked
+ * as well.
  *
- * <p>A write with an unknown outcome is repeated unchanged until the answer is definite: it lands once, or it
- * conflicts, and then the record tells whose write was there. Nothing is settled by reading back a record that has not
- * moved. One proposal per partition at a time; those of different partitions do not wait for each other. Owned by the
- * conductor.
+ * <p>A write with an unknown outcome is retried unchanged until it commits or conflicts. After a conflict the stored
+ * state shows which write won. Reading back an unchanged state proves nothing. Each partition has at most one proposal
+ * in flight, independent of the others.
  *
  * <p>Source: KIP-497, KIP-841, KIP-903.
  */
 final class IsrProposals {
-    /** What others learn. Called on the conductor. */
+    /** Receives the results of ISR writes. */
     interface Events {
-        /**
-         * A proposal is decided.
-         *
-         * @param id of the partition
-         * @param proposed what was asked for
-         * @param outcome what became of it
-         * @param stored the record that is stored now, null if it is not known
-         */
+        /** Reports the final outcome; {@code stored} is null if the current state is unknown. */
         void decided(PartitionId id, PartitionState proposed, IsrOutcome outcome, @Nullable PartitionState stored);
 
-        /**
-         * A record was written or read here, maybe newer than the known one.
-         *
-         * @param record the record
-         */
         void recordSeen(VersionedRecord record);
 
-        /**
-         * This broker's registration was found gone.
-         *
-         * @param reason for the log
-         */
         void registrationGone(String reason);
 
-        /**
-         * A call failed and is tried again.
-         *
-         * @param cause why
-         */
         void attemptFailed(Throwable cause);
     }
 
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(2);
-    /** Places of the conditions in the transaction. */
+    /** Indexes of the operations in the transaction. */
     private static final int RECORD = 0;
 
     private static final int OWN_KEY = 1;
@@ -100,15 +77,6 @@ final class IsrProposals {
     private @Nullable Registration registration;
     private long nowNs;
 
-    /**
-     * Begins unregistered.
-     *
-     * @param coordination the service
-     * @param calls continues its calls on the conductor
-     * @param view the known records and brokers
-     * @param random spreads repetitions
-     * @param events who is told
-     */
     IsrProposals(
             Coordination coordination,
             CoordinationCalls calls,
@@ -122,23 +90,12 @@ final class IsrProposals {
         this.events = events;
     }
 
-    /**
-     * Begins or ends the writing. Proposals of an earlier registration are forgotten: the lane was fenced.
-     *
-     * @param current the registration, null if there is none now
-     */
+    /** Sets the registration, null if there is none. Discards earlier proposals, because the lane was fenced. */
     void registration(@Nullable Registration current) {
         registration = current;
         open.clear();
     }
 
-    /**
-     * Takes a proposal.
-     *
-     * @param id of the partition
-     * @param proposed the wanted record
-     * @param now the time
-     */
     void propose(PartitionId id, PartitionState proposed, long now) {
         nowNs = now;
         Registration self = registration;
@@ -148,7 +105,7 @@ final class IsrProposals {
         }
         PartitionState state = known.state();
         if (state.leaderEpoch() != proposed.leaderEpoch() || state.partitionEpoch() + 1 != proposed.partitionEpoch()) {
-            // The record moved on while the proposal was on its way here; the lane is told of it anyway.
+            // The state changed while the proposal was queued.
             events.decided(id, proposed, IsrOutcome.CONFLICT, state);
             return;
         }
@@ -157,12 +114,6 @@ final class IsrProposals {
         attempt(proposal);
     }
 
-    /**
-     * Repeats what failed, when it is time.
-     *
-     * @param now the time
-     * @return count of repetitions
-     */
     int tick(long now) {
         nowNs = now;
         int count = 0;
@@ -176,11 +127,6 @@ final class IsrProposals {
         return count;
     }
 
-    /**
-     * How many are undecided.
-     *
-     * @return the number
-     */
     int openCount() {
         return open.size();
     }
@@ -252,7 +198,7 @@ final class IsrProposals {
         }
         int op = ((TxnResult.Conflict) result).opIndex();
         if (op == OWN_KEY || op == OWN_COUNTER) {
-            events.registrationGone("the registration was gone at a write: partition=" + proposal.from.id());
+            events.registrationGone("an ISR write found the registration missing: partition=" + proposal.from.id());
             return;
         }
         if (op == RECORD) {
@@ -262,7 +208,7 @@ final class IsrProposals {
         }
     }
 
-    /** The joiner is not what it was. Certain, unless an earlier attempt may still land: then the record is moved. */
+    /** The joiner's registration has changed. If an earlier attempt may still commit, an epoch bump fences it. */
     private void rejected(Proposal proposal) {
         if (!proposal.isInDoubt) {
             close(proposal);
@@ -330,16 +276,14 @@ final class IsrProposals {
         open.remove(proposal.from.id());
     }
 
-    /** A key that must have a version. */
     private record Guard(Key key, Version version) {}
 
-    /** One proposal until it is decided. */
     private static final class Proposal {
         private final Registration self;
         private final VersionedRecord from;
         private final PartitionState proposed;
         private final Backoff backoff;
-        /** What is written: the proposed record, or the old one in a later epoch to settle a doubt. */
+        /** The proposed state, or the old state with a bumped partition epoch to resolve an unknown outcome. */
         private PartitionState next;
 
         private boolean isInDoubt;
@@ -358,7 +302,7 @@ final class IsrProposals {
             return MetadataKeys.partitionState(from.topic().name(), from.id());
         }
 
-        /** The member that the stored record does not have in the ISR, or null. The leader proposes one at a time. */
+        /** Returns the replica that joins the ISR, or null. A leader proposes one at a time. */
         private @Nullable Replica joiner() {
             if (!next.equals(proposed)) {
                 return null;

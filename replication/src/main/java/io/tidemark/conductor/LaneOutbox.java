@@ -5,32 +5,19 @@ import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the conductor still has to say to the lane, in order; the lane's ring may be full for a moment. Each entry says
- * the newest about its subject at the time it gets through, and a subject that is waiting is not added again, so that
- * the outbox is bounded by the number of partitions and of forwarded requests. Owned by the conductor.
+ * Queues commands for a lane, in order, while its ring buffer is full. A command reads the latest state when it is
+ * delivered and callers queue no duplicates, so the size is bounded by the partitions and forwarded requests.
  */
 final class LaneOutbox {
     private final Deque<BooleanSupplier> waiting = new ArrayDeque<>();
 
-    /** Begins empty. */
-    LaneOutbox() {}
-
-    /**
-     * Says something, now or when the ring has room.
-     *
-     * @param call a call of the lane's proxy; false means that there was no room and nothing was done
-     */
-    void say(BooleanSupplier call) {
+    /** Runs the call now or later. The call returns false if the ring buffer is full. */
+    void send(BooleanSupplier call) {
         if (!waiting.isEmpty() || !call.getAsBoolean()) {
             waiting.add(call);
         }
     }
 
-    /**
-     * Says what waits, as far as there is room.
-     *
-     * @return how much was said
-     */
     int drain() {
         int count = 0;
         while (!waiting.isEmpty() && waiting.getFirst().getAsBoolean()) {
@@ -40,16 +27,10 @@ final class LaneOutbox {
         return count;
     }
 
-    /**
-     * How much waits.
-     *
-     * @return the number of calls
-     */
     int size() {
         return waiting.size();
     }
 
-    /** Forgets what waits, since the lane is closed. */
     void clear() {
         waiting.clear();
     }

@@ -7,64 +7,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the life of a broker when one of its lanes stands still or has ended, or when a force that a lane asked for has
- * no answer: what the broker leads would take no more records, or acknowledge none. Others take over, and no life
- * begins before everything moves again. Owned by the conductor.
+ * Ends the broker's incarnation when a lane has stalled or exited, or an fsync does not return, so that other brokers
+ * take over its partitions. The broker does not register again until the stall is over.
  */
 final class LaneWatchdog {
     private final List<LaneAgent> lanes;
     private final List<Watchdog> threads = new ArrayList<>();
-    private final List<Watchdog> forces = new ArrayList<>();
+    private final List<Watchdog> fsyncs = new ArrayList<>();
     private final ConductorEventLogger log;
 
-    /**
-     * Begins to watch.
-     *
-     * @param lanes of this broker, by number
-     * @param sessionTtlNs how long each may stand still, and each force may take, but at least two seconds
-     * @param log is told
-     */
     LaneWatchdog(List<LaneAgent> lanes, long sessionTtlNs, ConductorEventLogger log) {
         this.lanes = List.copyOf(lanes);
         this.log = log;
-        long patienceNs = Watchdog.patienceNs(sessionTtlNs);
+        long timeoutNs = Watchdog.timeoutNs(sessionTtlNs);
         for (LaneAgent lane : lanes) {
-            threads.add(new Watchdog(lane.proxy()::moves, lane.proxy()::ping, patienceNs));
-            forces.add(new Watchdog(lane.sync()::replies, () -> true, patienceNs));
+            threads.add(new Watchdog(lane.proxy()::moves, lane.proxy()::ping, timeoutNs));
+            fsyncs.add(new Watchdog(lane.sync()::replies, () -> true, timeoutNs));
         }
     }
 
-    /**
-     * Lets the session do its work, or ends it. To be called many times within its time to live.
-     *
-     * @param session of this broker
-     * @param nowNs the time
-     * @return count of things done
-     */
+    /** Ticks the session, or ends it during a stall. Must be called many times per session timeout. */
     int tick(BrokerSession session, long nowNs) {
-        String still = findStill(nowNs);
-        if (still == null) {
+        String stalled = findStalled(nowNs);
+        if (stalled == null) {
             return session.tick(nowNs);
         }
         if (session.registration() != null) {
-            log.laneStandsStill(still);
-            session.lose("it stands still: " + still);
+            log.laneStalled(stalled);
+            session.lose(stalled + " is stalled");
         }
         return 0;
     }
 
-    private @Nullable String findStill(long nowNs) {
-        String still = null;
+    private @Nullable String findStalled(long nowNs) {
+        String stalled = null;
         for (int lane = 0; lane < lanes.size(); lane++) {
-            if (threads.get(lane).isStill(nowNs)) {
-                still = "lane " + lane;
+            if (threads.get(lane).isStalled(nowNs)) {
+                stalled = "lane " + lane;
             }
             if (!lanes.get(lane).sync().isAwaited()) {
-                forces.get(lane).rest();
-            } else if (forces.get(lane).isStill(nowNs)) {
-                still = "the disk of lane " + lane;
+                fsyncs.get(lane).rest();
+            } else if (fsyncs.get(lane).isStalled(nowNs)) {
+                stalled = "the disk of lane " + lane;
             }
         }
-        return still;
+        return stalled;
     }
 }

@@ -31,19 +31,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does the disk work that must not hold up anybody else: preallocation ahead of the writers, opening of logs with their
- * recovery, checkpoints, and what registration has to note in the folder.
+ * Runs blocking disk work for other agents: preallocation, opening and recovering logs, checkpoints, and persisting the
+ * incarnation.
  *
- * <p><b>Threading:</b> {@link #doWork}, {@link #checkpoint} and {@link #onClose} its own thread (or, after that has
- * ended, the one that closes the broker); the other methods any thread, they leave a command behind. The one agent
- * that may wait for a disk.
+ * <p><b>Threading:</b> {@link #doWork}, {@link #checkpoint} and {@link #onClose} run on the agent's thread or, after it
+ * has ended, on the thread that closes the broker. Any thread may call the other methods.
  */
 public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDriver.Logs, StrayLogReconciler.Directories {
-    /** Time between two checkpoints of the high watermarks. */
     static final long CHECKPOINT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int COMMANDS_PER_CYCLE = 16;
-    /** As a limit of retention: nothing may be deleted. */
+    /** A retention limit that allows no deletion. */
     private static final long NOTHING = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(MaintenanceAgent.class);
@@ -60,23 +58,14 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
-    /** Whether the last hint that was to be noted could not be. */
-    private boolean isNotingFailed;
+    private boolean isCheckpointFailing;
 
     private volatile Optional<String> clusterId;
     private volatile long controllerEpoch;
     private volatile long incarnation;
     private volatile MetadataCheckpoint metadataCheckpoint;
 
-    /**
-     * Makes the agent.
-     *
-     * @param name of the agent and its thread
-     * @param brokerId this broker
-     * @param store the open data folder; closed by who opened it, after this agent has ended
-     * @param logConfig settings of the logs that it opens
-     * @param nanoClock the time
-     */
+    /** The caller closes the store after this agent has stopped. */
     public MaintenanceAgent(String name, int brokerId, LogStore store, LogConfig logConfig, NanoClock nanoClock) {
         this.name = name;
         this.brokerId = brokerId;
@@ -91,20 +80,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         this.metadataCheckpoint = store.life().metadataCheckpoint();
     }
 
-    /**
-     * Sets how the agent is woken when a command was left.
-     *
-     * @param task may be run by any thread
-     */
     public void wakeUp(Runnable task) {
         commands.wakeUp(task);
     }
 
-    /**
-     * Sets what else is done in each cycle. To be called before the agent's thread starts.
-     *
-     * @param task is given the time; does not block
-     */
+    /** Sets a non-blocking task that receives the time in each duty cycle. Must be called before the thread starts. */
     public void eachCycle(LongConsumer task) {
         eachCycle = task;
     }
@@ -143,13 +123,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     /**
-     * Notes the high watermarks on disk, and a controller epoch that could not be noted before. Nothing that was
-     * promised rests on them: a high watermark that is behind costs time, and a controller epoch makes a later start
-     * notice a coordination service that was restored from a backup. So a disk that refuses them is no reason to give
-     * up: the next checkpoint tries again.
+     * Persists the high watermarks, the controller epoch and the metadata checkpoint. No acknowledgement depends on
+     * them (they shorten a restart and detect a restored store), so a failure is only retried at the next checkpoint.
      */
     public void checkpoint() {
-        note(() -> {
+        tryCheckpoint(() -> {
             store.life().recordControllerEpoch(controllerEpoch);
             store.life().saveMetadataCheckpoint(metadataCheckpoint);
             if (gauges.values().stream().anyMatch(gauge -> gauge.highWatermark() >= 0)) {
@@ -158,20 +136,20 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         });
     }
 
-    /** Says once that hints cannot be noted, until they can be again. */
-    private void note(Runnable hints) {
+    /** Runs a checkpoint write, and logs only the first of consecutive failures. */
+    private void tryCheckpoint(Runnable write) {
         try {
-            hints.run();
-            isNotingFailed = false;
-        } catch (StorageException rejected) {
-            if (!isNotingFailed) {
-                isNotingFailed = true;
+            write.run();
+            isCheckpointFailing = false;
+        } catch (StorageException failure) {
+            if (!isCheckpointFailing) {
+                isCheckpointFailing = true;
                 LOG.warn(
-                        "broker {} cannot note its high watermarks and the controller epoch on disk, and tries again"
-                                + " every {} s; the next start may take longer: {}",
+                        "Broker {} cannot write its checkpoints and retries every {} s; the next start may "
+                                + "take longer: {}",
                         brokerId,
                         TimeUnit.NANOSECONDS.toSeconds(CHECKPOINT_INTERVAL_NS),
-                        String.valueOf(rejected.getMessage()));
+                        String.valueOf(failure.getMessage()));
             }
         }
     }
@@ -196,10 +174,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             ProducerTable producers = new ProducerTable();
             try {
                 log.producers().replay(producers::onBatch);
-            } catch (StorageException damaged) {
-                // It is opened again later, or given up and fetched anew: neither can be while it is open (seed 1261).
+            } catch (StorageException corrupt) {
+                // An open log can be neither reopened nor quarantined.
                 store.closeLog(topicPartition);
-                throw damaged;
+                throw corrupt;
             }
             gauges.put(topicPartition, gauge);
             return new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
@@ -213,7 +191,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             try {
                 store.closeLog(topicPartition);
             } catch (StorageException expected) {
-                // It failed before; what was not made durable is found missing when it is opened, or fetched again.
+                // The log has already failed. Recovery detects any missing data, which is then fetched again.
             }
             return null;
         });
@@ -270,7 +248,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
-    public CompletionStage<Boolean> deleteOlder(TopicPartition topicPartition, UUID topicId, int leaderEpoch) {
+    public CompletionStage<Boolean> deleteIfReassigned(TopicPartition topicPartition, UUID topicId, int leaderEpoch) {
         return run(() -> {
             if (!store.topicIdOf(topicPartition).equals(Optional.of(topicId))) {
                 return false;
@@ -278,8 +256,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             Log log;
             try {
                 log = store.openLog(topicPartition, topicId, logConfig, () -> NOTHING);
-            } catch (CorruptLogException damaged) {
-                // Nobody can tell what it knows.
+            } catch (CorruptLogException corrupt) {
+                // Its latest leader epoch is unknown.
                 return false;
             }
             if (log.latestEpoch() >= leaderEpoch) {
@@ -291,12 +269,12 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
-    public CompletionStage<Boolean> setAside(TopicPartition topicPartition, UUID topicId) {
-        return setAside(topicPartition, topicId, false);
+    public CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId) {
+        return quarantine(topicPartition, topicId, false);
     }
 
     @Override
-    public CompletionStage<Boolean> setAside(TopicPartition topicPartition, UUID topicId, boolean isReplaced) {
+    public CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced) {
         return run(() -> {
             gauges.remove(topicPartition);
             return store.quarantine(topicPartition, topicId, isReplaced);
@@ -339,7 +317,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         commands.execute(() -> {
             if (epoch > controllerEpoch) {
                 controllerEpoch = epoch;
-                note(() -> store.life().recordControllerEpoch(epoch));
+                tryCheckpoint(() -> store.life().recordControllerEpoch(epoch));
             }
         });
     }
@@ -352,7 +330,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
         metadataCheckpoint = checkpoint;
-        commands.execute(() -> note(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint)));
+        commands.execute(() -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint)));
     }
 
     private <T extends @Nullable Object> CompletionStage<T> run(Supplier<T> action) {
@@ -361,7 +339,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             try {
                 result.complete(action.get());
             } catch (RuntimeException | InternalError failed) {
-                // An InternalError is how a mapped page that cannot be had shows itself; the caller decides.
+                // An I/O error on a mapped page surfaces as an InternalError.
                 result.completeExceptionally(failed);
             }
         });

@@ -18,15 +18,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends the replicas that a reassignment, or the cancel of one, took away from this running broker. What the controller
- * told is enough to stop them; their logs go only when the record as it is stored, read linearizably, does not name
- * this broker. A read that fails is repeated until there is an answer. Owned by the conductor.
+ * Removes the replicas that a reassignment, or its cancellation, moved off this running broker. The controller's update
+ * stops a replica, but its log is deleted only after a linearizable read confirms the move. Failed reads are retried.
  */
 final class MovedReplicas {
-    /** Reads under way at a time, so that a move of many partitions does not flood the service. */
+    /** Limits the reads in flight, so that a large reassignment does not flood the coordination service. */
     static final int READS_MAX = 16;
 
-    /** Time until a read that failed is repeated. */
     static final long RETRY_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final int brokerId;
@@ -39,17 +37,12 @@ final class MovedReplicas {
     private long notBeforeNs;
     private long nowNs;
 
-    /**
-     * Begins with nothing moved.
-     *
-     * @param brokerId this broker
-     * @param coordination the service
-     * @param calls continues calls on the conductor
-     * @param roles has the replicas
-     * @param events is told
-     */
     MovedReplicas(
-            int brokerId, Coordination coordination, CoordinationCalls calls, RoleDriver roles, StrayLogReconciler.Events events) {
+            int brokerId,
+            Coordination coordination,
+            CoordinationCalls calls,
+            RoleDriver roles,
+            StrayLogReconciler.Events events) {
         this.brokerId = brokerId;
         this.coordination = coordination;
         this.calls = calls;
@@ -57,21 +50,11 @@ final class MovedReplicas {
         this.events = events;
     }
 
-    /**
-     * A record does not name this broker, which has a log of the partition.
-     *
-     * @param record the record, as it was heard of
-     */
+    /** Queues a partition whose state no longer lists this broker. */
     void left(VersionedRecord record) {
         waiting.put(record.id(), record);
     }
 
-    /**
-     * Begins the reads that are due.
-     *
-     * @param now the time
-     * @return number of reads begun
-     */
     int tick(long now) {
         nowNs = now;
         int count = 0;
@@ -98,7 +81,7 @@ final class MovedReplicas {
                         MetadataKeys.partitionState(record.topic().name(), record.id()), ReadMode.LINEARIZABLE),
                 entry -> {
                     reading--;
-                    judge(record, entry);
+                    reconcile(record, entry);
                 },
                 failure -> {
                     reading--;
@@ -107,8 +90,8 @@ final class MovedReplicas {
                 });
     }
 
-    /** Without a record the topic is being deleted, which has its own proof. */
-    private void judge(VersionedRecord record, Optional<Entry> entry) {
+    /** A missing state means that the topic is being deleted, which its tombstone handles. */
+    private void reconcile(VersionedRecord record, Optional<Entry> entry) {
         if (entry.isEmpty()) {
             return;
         }
@@ -121,11 +104,11 @@ final class MovedReplicas {
             return;
         }
         if (stored.isReplica(brokerId)) {
-            // It was given back meanwhile; that record is on its way.
+            // The replica was assigned back; the controller will send that state.
             return;
         }
         if (roles.leave(record.id(), stored)) {
-            events.movedAwayDeleted(
+            events.reassignedDeleted(
                     new TopicPartition(record.topic().name(), record.id().partition()),
                     record.id().topicId());
         } else if (roles.hasLeft(record.id())) {

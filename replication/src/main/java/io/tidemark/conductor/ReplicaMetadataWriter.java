@@ -53,7 +53,10 @@ final class ReplicaMetadataWriter {
             failed.remove(partition);
         } catch (StorageException cause) {
             if (failed.isEmpty()) {
-                LOG.warn("{}; retrying at each checkpoint", String.valueOf(cause.getMessage()));
+                LOG.warn(
+                        "Cannot save the replica metadata of {}: {}; retrying at each checkpoint",
+                        partition,
+                        String.valueOf(cause.getMessage()));
             }
             failed.put(partition, metadata);
         }

@@ -27,78 +27,44 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the lane the roles that the records give to this broker: has the log of a new replica opened, which may take
- * long and holds up no other, then hands over the newest record, however many came meanwhile. A record that is not
- * newer changes nothing, so records may be told again at any time. A replica that was moved away stops by its record;
- * its log stays until {@link #leave}. Owned by the conductor.
+ * Turns partition states into leader and follower roles on the lanes. Opens the log of each new replica asynchronously,
+ * then sends the lane the latest state. Applying a state twice is harmless. A reassigned replica stops at once, but
+ * keeps its log until {@link #leave}.
  */
 final class RoleDriver {
-    /** Opens and deletes logs, away from the conductor. */
+    /**
+     * Asynchronous log operations, which fail with {@link io.tidemark.log.StorageException}. The lane must release a
+     * log before it is closed, quarantined or deleted, and its directory must have the given topic id.
+     */
     interface Logs {
-        /**
-         * Opens or creates the log of a replica and builds its producer table.
-         *
-         * @param topicPartition names the folder
-         * @param topicId the topic that the folder must belong to
-         * @return the log; fails with {@link io.tidemark.log.StorageException} if it cannot be opened
-         */
+        /** Opens or creates the log of a replica and builds its producer table. */
         CompletionStage<LogHandle> open(TopicPartition topicPartition, UUID topicId);
 
-        /**
-         * Closes a log that has failed, so that it can be opened again, with its recovery. Its writer has given it up.
-         *
-         * @param topicPartition names the log
-         * @return completes when it is closed, whatever could not be made durable
-         */
+        /** Closes a failed log so that it can be recovered. Succeeds even if the log cannot be flushed. */
         CompletionStage<Void> close(TopicPartition topicPartition);
 
         /**
-         * Takes a damaged log out of the way, open or not, and keeps its bytes; its writer has given it up.
+         * Quarantines a corrupt log, open or not, and returns whether it existed.
          *
-         * @param topicPartition names the folder
-         * @param topicId the topic that the folder must belong to
-         * @param isReplaced whether others have everything that was ever committed: then earlier ones may go
-         * @return whether there was one; fails with {@link io.tidemark.log.StorageException} if it may come back
+         * @param isReplaced whether other replicas have every committed record, so that older quarantined copies may be
+         *     deleted
          */
-        CompletionStage<Boolean> setAside(TopicPartition topicPartition, UUID topicId, boolean isReplaced);
+        CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced);
 
-        /**
-         * Has an open log keep what its topic wants to be kept, from now on. Returns at once.
-         *
-         * @param topicPartition names the log
-         * @param config of its topic
-         */
+        /** Applies the topic's retention settings without blocking. */
         void configure(TopicPartition topicPartition, TopicConfig config);
 
         /** Saves a copy of the partition's metadata beside its log, in the background. */
         void save(TopicPartition topicPartition, ReplicaMetadata metadata);
 
-        /**
-         * Deletes the log of a replica, open or not; its writer has given it up.
-         *
-         * @param topicPartition names the folder
-         * @param topicId the topic that the folder must belong to
-         * @return whether there was one; fails with {@link io.tidemark.log.StorageException} if it may come back
-         */
+        /** Deletes a log, open or not, and returns whether it existed. */
         CompletionStage<Boolean> delete(TopicPartition topicPartition, UUID topicId);
     }
 
-    /** Is told of replicas that cannot be opened or deleted. */
+    /** Receives failures. A failed open is retried with backoff, a failed delete at the next start. */
     interface Failures {
-        /**
-         * A log could not be opened; the replica has no role until it can be, see {@link #reopen}.
-         *
-         * @param topicPartition the replica
-         * @param cause why
-         */
         void openFailed(TopicPartition topicPartition, Throwable cause);
 
-        /**
-         * A log could not be deleted; the next start tries again.
-         *
-         * @param topicPartition the replica
-         * @param cause why
-         */
         void deleteFailed(TopicPartition topicPartition, Throwable cause);
     }
 
@@ -110,11 +76,11 @@ final class RoleDriver {
     private final int brokerId;
     private final Map<PartitionId, Slot> slots = new HashMap<>();
     private final Map<UUID, TopicState> topics = new HashMap<>();
-    /** Who has a folder's name, until its log is deleted. */
+    /** The replica that owns each directory name, until its log is deleted. */
     private final Map<TopicPartition, Slot> holders = new HashMap<>();
-    /** Who gets it then. */
+    /** The replicas that wait for a directory name to become free. */
     private final Map<TopicPartition, Slot> waiting = new HashMap<>();
-    /** Whose logs cannot be used. */
+
     private final Set<PartitionId> broken = new LinkedHashSet<>();
 
     private Runnable onNameTaken = () -> {};
@@ -122,16 +88,6 @@ final class RoleDriver {
     private Replica self = Replica.NONE;
     private int opening;
 
-    /**
-     * Begins without a registration.
-     *
-     * @param brokerId this broker
-     * @param calls continues calls on the conductor
-     * @param logs opens logs
-     * @param lanes of this broker
-     * @param failures who is told of failures
-     * @param observer receives changes of leadership
-     */
     RoleDriver(
             int brokerId,
             CoordinationCalls calls,
@@ -147,12 +103,7 @@ final class RoleDriver {
         this.observer = observer;
     }
 
-    /**
-     * Sets what is done when a replica cannot be opened since one of another topic has its name: this broker has missed
-     * a deletion.
-     *
-     * @param action run on the conductor, maybe once for each replica
-     */
+    /** Sets what runs when another topic's replica still owns a directory name, which indicates a missed deletion. */
     void onNameTaken(Runnable action) {
         onNameTaken = action;
     }
@@ -162,35 +113,21 @@ final class RoleDriver {
         onChange = action;
     }
 
-    /**
-     * A new life began. Roles are given by the records that are told from now on.
-     *
-     * @param current this broker in its new incarnation
-     */
+    /** Starts an incarnation. Only states applied from now on assign roles. */
     void registered(Replica current) {
         self = current;
         slots.values().forEach(slot -> slot.isWanted = false);
     }
 
-    /** The life is over; the lane was fenced. */
     void lost() {
         self = Replica.NONE;
     }
 
-    /**
-     * This broker in its current life.
-     *
-     * @return {@link Replica#NONE} between two lives
-     */
+    /** Returns the current incarnation, or {@link Replica#NONE} while fenced. */
     Replica self() {
         return self;
     }
 
-    /**
-     * Takes the newest known record of a partition.
-     *
-     * @param record the record
-     */
     void apply(VersionedRecord record) {
         Slot slot = slots.get(record.id());
         if (slot == null) {
@@ -212,18 +149,13 @@ final class RoleDriver {
             return;
         }
         if (slot.handle != null) {
-            say(slot);
+            sendRole(slot);
             save(slot);
         } else if (!slot.isOpening) {
             open(slot);
         }
     }
 
-    /**
-     * Takes the newest known value of a topic. One that was taken before changes nothing.
-     *
-     * @param topic the topic
-     */
     void configured(TopicState topic) {
         if (topic.equals(topics.put(topic.topicId(), topic))) {
             return;
@@ -253,26 +185,16 @@ final class RoleDriver {
         }
     }
 
-    /**
-     * A topic was deleted: its replicas leave the lane, and their logs go. Who gets the name next waits for that.
-     *
-     * @param topicId the topic
-     */
+    /** Removes a deleted topic's replicas from the lanes and deletes their logs. */
     void deleted(UUID topicId) {
         topics.remove(topicId);
         List<Slot> gone = slots.values().stream()
                 .filter(slot -> slot.record.id().topicId().equals(topicId))
                 .toList();
-        gone.forEach(this::doom);
+        gone.forEach(this::remove);
     }
 
-    /**
-     * Where the log of a replica ends.
-     *
-     * @param id the partition
-     * @return {@link LogEnd#DAMAGED} if opening it again does not help; empty if this broker has no replica, or its log
-     *     is not open or has failed
-     */
+    /** Returns the log end; {@link LogEnd#DAMAGED} if the log is corrupt, empty if it is absent, closed or failed. */
     Optional<LogEnd> logEnd(PartitionId id) {
         Slot slot = slots.get(id);
         if (slot != null && slot.isCorrupt && broken.contains(id)) {
@@ -286,24 +208,17 @@ final class RoleDriver {
                         handle.log().logEndOffset()));
     }
 
-    /**
-     * Whether the newest known record took a replica away from this broker, whose log is still there.
-     *
-     * @param id the partition
-     * @return true until {@link #leave}, or until a record gives it back
-     */
+    /** Returns whether the replica was reassigned to other brokers and its log still exists. */
     boolean hasLeft(PartitionId id) {
         Slot slot = slots.get(id);
         return slot != null && !slot.record.state().isReplica(brokerId);
     }
 
     /**
-     * A replica was moved away for certain: it leaves the lane, and its log goes. If a record gives it back to this
-     * broker later, it begins with an empty log once the old one is gone.
+     * Deletes a reassigned replica. If it is assigned back later, it starts with an empty log.
      *
-     * @param id the partition
-     * @param proof the stored record, read linearizably, that does not name this broker
-     * @return false if a record that is known and newer than the proof says something else, or there is no replica
+     * @param proof a state, read linearizably, that does not list this broker
+     * @return false if there is no replica, or the known state is newer or lists this broker
      */
     boolean leave(PartitionId id, PartitionState proof) {
         Slot slot = slots.get(id);
@@ -313,18 +228,13 @@ final class RoleDriver {
                 || slot.record.state().isNewerThan(proof)) {
             return false;
         }
-        // One that was never opened may have a folder of an earlier life.
+        // A replica that was never opened may have a directory from an earlier incarnation.
         holders.putIfAbsent(slot.topicPartition(), slot);
-        doom(slot);
+        remove(slot);
         return true;
     }
 
-    /**
-     * The log of a replica failed while it was used; the lane has taken its role away.
-     *
-     * @param id the partition
-     * @param cause why
-     */
+    /** Marks a log as failed. The lane has already dropped its role. */
     void logFailed(PartitionId id, Throwable cause) {
         Slot slot = slots.get(id);
         if (slot != null && slot.handle != null && broken.add(id)) {
@@ -342,43 +252,23 @@ final class RoleDriver {
         return each != null;
     }
 
-    /**
-     * The replicas whose logs cannot be used, until {@link #reopen}.
-     *
-     * @return a copy, in the order in which they failed
-     */
+    /** Returns the replicas with unusable logs, in order of failure. */
     List<PartitionId> broken() {
         return broken.isEmpty() ? List.of() : List.copyOf(broken);
     }
 
-    /**
-     * The life in which a log failed while it was used.
-     *
-     * @param id the partition
-     * @return the incarnation, -1 if the log could not even be opened
-     */
+    /** Returns the incarnation in which the open log failed, or -1 if it could not be opened. */
     long failedIn(PartitionId id) {
         Slot slot = slots.get(id);
         return slot == null ? -1 : slot.failedIn;
     }
 
-    /**
-     * Whether bytes are damaged which a broken log had, so that opening it again does not bring them back.
-     *
-     * @param id the partition
-     * @return false if it failed for another reason
-     */
     boolean isCorrupt(PartitionId id) {
         Slot slot = slots.get(id);
         return slot != null && slot.isCorrupt;
     }
 
-    /**
-     * Tries a broken log again: it is closed, and opened with its recovery; then the replica has the role that the
-     * newest record gives to it. If that fails, it is broken again.
-     *
-     * @param id the partition
-     */
+    /** Closes and recovers a failed log, then restores the replica's role. */
     void reopen(PartitionId id) {
         Slot slot = slots.get(id);
         if (slot != null && broken.remove(id)) {
@@ -387,23 +277,18 @@ final class RoleDriver {
         }
     }
 
-    /**
-     * Gives a damaged log up, of which others have everything: its folder is set aside, and an empty log takes its
-     * place, which the leader fills.
-     *
-     * @param id the partition
-     */
+    /** Quarantines a corrupt log and replaces it with an empty one, which catches up from the leader. */
     void renew(PartitionId id) {
         Slot slot = slots.get(id);
         if (slot != null && broken.remove(id)) {
             UUID topicId = slot.record.id().topicId();
-            // What an election has lost may be in a damaged log only.
+            // Records lost in an unclean election may survive only in a corrupt log.
             boolean isReplaced = slot.record.state().loss().isNone();
-            restart(slot, () -> logs.setAside(slot.topicPartition(), topicId, isReplaced));
+            restart(slot, () -> logs.quarantine(slot.topicPartition(), topicId, isReplaced));
         }
     }
 
-    /** Opens a log once its lane has let go of it, and something was done about what is there. */
+    /** Waits for the lane to release the log, runs {@code before}, and opens the log again. */
     private void restart(Slot slot, @Nullable Supplier<CompletionStage<?>> before) {
         slot.failedIn = -1;
         slot.isCorrupt = false;
@@ -411,47 +296,37 @@ final class RoleDriver {
             open(slot);
             return;
         }
-        // Nobody else may delete or open it before it is opened.
+        // Prevents a concurrent delete or open.
         slot.isOpening = true;
         slot.handle = null;
         slot.isHandedOver = false;
         PartitionId id = slot.record.id();
         CompletableFuture<Void> released = new CompletableFuture<>();
-        lanes.tell(id, lane -> lane.release(id, () -> released.complete(null)));
-        // Whatever became of it, opening it tells.
+        lanes.send(id, lane -> lane.release(id, () -> released.complete(null)));
+        // If that step fails, opening the log reports the problem.
         calls.then(released.thenCompose(done -> before.get()), done -> open(slot), failure -> open(slot));
     }
 
-    private void doom(Slot slot) {
+    private void remove(Slot slot) {
         onChange.run();
         slots.remove(slot.record.id());
         broken.remove(slot.record.id());
         waiting.remove(slot.topicPartition(), slot);
-        slot.isDoomed = true;
+        slot.isRemoved = true;
         observer.notLeading(slot.record.id());
         if (holders.get(slot.topicPartition()) == slot && !slot.isOpening) {
             release(slot);
         }
     }
 
-    /**
-     * Whether this broker has, or is about to have, a log.
-     *
-     * @param topicPartition names it
-     * @param topicId of its topic
-     * @return true if a record gives this replica to this broker, or the log is being deleted
-     */
+    /** Returns whether the replica is assigned to this broker or its log is being deleted. */
     boolean has(TopicPartition topicPartition, UUID topicId) {
         Slot holder = holders.get(topicPartition);
         return slots.containsKey(new PartitionId(topicId, topicPartition.partition()))
                 || (holder != null && holder.record.id().topicId().equals(topicId));
     }
 
-    /**
-     * Whether every wanted replica is open and handed over.
-     *
-     * @return false while logs are being opened or the lane has no room
-     */
+    /** Returns whether every assigned replica is open and handed to its lane. */
     boolean isSettled() {
         return opening == 0 && lanes.waiting() == 0;
     }
@@ -461,7 +336,7 @@ final class RoleDriver {
         Slot holder = holders.putIfAbsent(name, slot);
         if (holder != null && holder != slot) {
             waiting.put(name, slot);
-            if (!holder.isDoomed) {
+            if (!holder.isRemoved) {
                 onNameTaken.run();
             }
             return;
@@ -477,16 +352,16 @@ final class RoleDriver {
                     logs.configure(name, topicOf(slot).config());
                     slot.saved = null;
                     save(slot);
-                    if (slot.isDoomed) {
+                    if (slot.isRemoved) {
                         release(slot);
                     } else if (slot.isWanted && !self.isNone()) {
-                        say(slot);
+                        sendRole(slot);
                     }
                 },
                 failure -> {
                     opening--;
                     slot.isOpening = false;
-                    if (slot.isDoomed) {
+                    if (slot.isRemoved) {
                         release(slot);
                     } else {
                         broken.add(slot.record.id());
@@ -499,7 +374,7 @@ final class RoleDriver {
     private void release(Slot slot) {
         CompletableFuture<Void> released = new CompletableFuture<>();
         PartitionId id = slot.record.id();
-        lanes.tell(id, lane -> lane.release(id, () -> released.complete(null)));
+        lanes.send(id, lane -> lane.release(id, () -> released.complete(null)));
         calls.then(released, done -> delete(slot), unused -> {});
     }
 
@@ -514,19 +389,19 @@ final class RoleDriver {
     private void left(TopicPartition name) {
         holders.remove(name);
         Slot next = waiting.remove(name);
-        if (next != null && next.isWanted && !next.isDoomed) {
+        if (next != null && next.isWanted && !next.isRemoved) {
             open(next);
         }
     }
 
-    private void say(Slot slot) {
-        if (slot.isSaying) {
+    private void sendRole(Slot slot) {
+        if (slot.isRoleQueued) {
             return;
         }
-        slot.isSaying = true;
-        lanes.tell(slot.record.id(), lane -> {
-            if (self.isNone() || slot.isDoomed) {
-                slot.isSaying = false;
+        slot.isRoleQueued = true;
+        lanes.send(slot.record.id(), lane -> {
+            if (self.isNone() || slot.isRemoved) {
+                slot.isRoleQueued = false;
                 return true;
             }
             VersionedRecord newest = slot.record;
@@ -536,7 +411,7 @@ final class RoleDriver {
                 return false;
             }
             slot.isHandedOver = true;
-            slot.isSaying = false;
+            slot.isRoleQueued = false;
             if (state.leader().equals(self) && slot.handle != null && !broken.contains(newest.id())) {
                 observer.leading(newest.id(), newest.topic().name(), state.leaderEpoch());
             } else {
@@ -546,19 +421,16 @@ final class RoleDriver {
         });
     }
 
-    /** One replica of this broker. */
     private static final class Slot {
         private VersionedRecord record;
         private @Nullable LogHandle handle;
         private @Nullable ReplicaMetadata saved;
         private boolean isOpening;
         private boolean isHandedOver;
-        private boolean isSaying;
+        private boolean isRoleQueued;
         private boolean isWanted;
-        private boolean isDoomed;
-        /** See {@link #failedIn(PartitionId)}. */
+        private boolean isRemoved;
         private long failedIn = -1;
-        /** See {@link #isCorrupt(PartitionId)}. */
         private boolean isCorrupt;
 
         private Slot(VersionedRecord record) {

@@ -17,91 +17,43 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Compares the folders on the disk with the replicas that the records give to this broker. A folder is deleted only if
- * its topic id has a tombstone, or if the record of its partition names other brokers in a later leader epoch than any
- * that the log knows: then it was moved away. Any other one that nobody accounts for is set aside. Before that it is
- * asked for by a linearizable read, since what was listed may be older than the folder. Owned by the conductor.
+ * Handles log directories that are not assigned to this broker. A log is deleted only if its topic has a tombstone or
+ * the replica was provably reassigned; any other is quarantined. A linearizable read comes first, because the known
+ * metadata may be older than the directory.
  */
 final class StrayLogReconciler {
-    /** The data folder, away from the conductor. */
+    /**
+     * Asynchronous operations on log directories, which fail with {@link io.tidemark.log.StorageException}. Each
+     * affects only directories with a given topic id, and reports whether there were any.
+     */
     interface Directories {
-        /**
-         * The folders of logs.
-         *
-         * @return the topic id that each states; fails with {@link io.tidemark.log.StorageException}
-         */
+        /** Returns the topic id of each log directory. */
         CompletionStage<Map<TopicPartition, UUID>> directories();
 
-        /**
-         * Deletes the log of a replica, open or not.
-         *
-         * @param topicPartition names the folder
-         * @param topicId that the folder must state
-         * @return whether there was one; fails with {@link io.tidemark.log.StorageException}
-         */
         CompletionStage<Boolean> delete(TopicPartition topicPartition, UUID topicId);
 
         /**
-         * Deletes the log of a replica that was moved away, unless it knows of a later time than the record that says
-         * so: then that record is one of before, from a backup of the coordination service.
-         *
-         * @param topicPartition names the folder, which nobody has open
-         * @param topicId that the folder must state
-         * @param leaderEpoch of the record
-         * @return false if the log knows this leader epoch or a later one, is damaged, or there is none; fails with
-         *     {@link io.tidemark.log.StorageException}
+         * Deletes a closed log if a partition state in {@code leaderEpoch} proves its reassignment. Keeps it if it is
+         * corrupt, if it has reached that epoch (the store was restored from a backup), or if the metadata was rebuilt
+         * after its last epoch (the rebuild may have missed this replica).
          */
-        CompletionStage<Boolean> deleteOlder(TopicPartition topicPartition, UUID topicId, int leaderEpoch);
+        CompletionStage<Boolean> deleteIfReassigned(TopicPartition topicPartition, UUID topicId, int leaderEpoch);
 
-        /**
-         * Moves a log out of the way for somebody to look at.
-         *
-         * @param topicPartition names the folder
-         * @param topicId that the folder must state
-         * @return whether there was one; fails with {@link io.tidemark.log.StorageException}
-         */
-        CompletionStage<Boolean> setAside(TopicPartition topicPartition, UUID topicId);
+        CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId);
 
-        /**
-         * Deletes what was moved out of the way earlier.
-         *
-         * @param topicIds that the folders must state one of
-         * @return their number; fails with {@link io.tidemark.log.StorageException}
-         */
+        /** Deletes the quarantined logs of the given topics and returns their number. */
         CompletionStage<Integer> deleteStrays(Set<UUID> topicIds);
     }
 
-    /** Is told what was found. */
+    /** Receives the action taken for each log. */
     interface Events {
-        /**
-         * A folder of a deleted topic was deleted.
-         *
-         * @param topicPartition names the folder
-         * @param topicId of the topic
-         */
         void leftoverDeleted(TopicPartition topicPartition, UUID topicId);
 
-        /**
-         * A folder was set aside, since this broker has no such replica and the topic is not known to be deleted.
-         *
-         * @param topicPartition names the folder
-         * @param topicId that it states
-         */
-        void straySetAside(TopicPartition topicPartition, UUID topicId);
+        void strayQuarantined(TopicPartition topicPartition, UUID topicId);
 
-        /**
-         * The log of a replica that was moved to other brokers was deleted.
-         *
-         * @param topicPartition names the folder
-         * @param topicId of the topic
-         */
-        void movedAwayDeleted(TopicPartition topicPartition, UUID topicId);
+        void reassignedDeleted(TopicPartition topicPartition, UUID topicId);
 
-        /**
-         * A folder could not be judged or moved; the next comparison tries again.
-         *
-         * @param cause why
-         */
+        /** Reports a failure; the next reconciliation retries. */
         void attemptFailed(Throwable cause);
     }
 
@@ -112,16 +64,6 @@ final class StrayLogReconciler {
     private final RoleDriver roles;
     private final Events events;
 
-    /**
-     * Compares nothing yet.
-     *
-     * @param brokerId this broker
-     * @param coordination the service
-     * @param calls continues calls on the conductor
-     * @param directories the data folder
-     * @param roles knows the replicas of this broker
-     * @param events is told
-     */
     StrayLogReconciler(
             int brokerId,
             Coordination coordination,
@@ -137,18 +79,14 @@ final class StrayLogReconciler {
         this.events = events;
     }
 
-    /**
-     * Compares once.
-     *
-     * @param deleted topics with a tombstone
-     */
+    /** Reconciles once, given the topics that have a tombstone. */
     void compare(Set<UUID> deleted) {
         Set<UUID> gone = Collections.unmodifiableSet(new TreeSet<>(deleted));
         calls.then(
                 directories.directories(),
                 found -> found.forEach((name, topicId) -> {
                     if (!roles.has(name, topicId)) {
-                        judge(name, topicId, gone.contains(topicId));
+                        reconcile(name, topicId, gone.contains(topicId));
                     }
                 }),
                 events::attemptFailed);
@@ -157,7 +95,7 @@ final class StrayLogReconciler {
         }
     }
 
-    private void judge(TopicPartition name, UUID topicId, boolean isDeleted) {
+    private void reconcile(TopicPartition name, UUID topicId, boolean isDeleted) {
         if (isDeleted) {
             delete(name, topicId);
             return;
@@ -185,10 +123,10 @@ final class StrayLogReconciler {
 
     private void deleteMoved(TopicPartition name, UUID topicId, int leaderEpoch) {
         calls.then(
-                directories.deleteOlder(name, topicId, leaderEpoch),
+                directories.deleteIfReassigned(name, topicId, leaderEpoch),
                 isDeleted -> {
                     if (isDeleted) {
-                        events.movedAwayDeleted(name, topicId);
+                        events.reassignedDeleted(name, topicId);
                     } else {
                         checkByTombstone(name, topicId);
                     }
@@ -207,10 +145,10 @@ final class StrayLogReconciler {
                         delete(name, topicId);
                     } else {
                         calls.then(
-                                directories.setAside(name, topicId),
+                                directories.quarantine(name, topicId),
                                 wasThere -> {
                                     if (wasThere) {
-                                        events.straySetAside(name, topicId);
+                                        events.strayQuarantined(name, topicId);
                                     }
                                 },
                                 events::attemptFailed);
@@ -226,7 +164,7 @@ final class StrayLogReconciler {
                     if (wasThere) {
                         events.leftoverDeleted(name, topicId);
                     } else {
-                        // A new log of the name may have moved it out of the way meanwhile.
+                        // Opening a new log with this name may have quarantined the old one.
                         calls.then(directories.deleteStrays(Set.of(topicId)), count -> {}, events::attemptFailed);
                     }
                 },

@@ -1,8 +1,12 @@
 /**
- * The conductor: the thread that does everything which talks to coordination, and gives the broker its roles. {@link
- * io.tidemark.pipeline.ConductorProxy} is the entrance for other agents, {@link io.tidemark.conductor.ConductorAgent}
- * the duty cycle. Its parts have packages of their own, each of which knows only those before it: {@code cluster} (what
- * is known), {@code session} (the broker's own life), {@code office} (the controller), {@code evidence} (deaths).
+ * The conductor, the thread that uses the coordination service and assigns the broker's roles. Start at {@link
+ * io.tidemark.conductor.ConductorAgent}. Each subpackage depends only on those before it: {@code cluster}, {@code
+ * session}, {@code controller}, {@code failure}.
+ *
+ * <p>Unless documented otherwise, classes here and in the subpackages are confined to the conductor's thread, times are
+ * monotonic nanoseconds, and {@code tick} methods return a work count.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.conductor;

@@ -78,7 +78,7 @@ class BrokerStartTest {
                             () -> Broker.start(config(1).build(), other))
                     .getMessage());
 
-            assertTrue(text.startsWith("data folder belongs to another cluster: dataDirectory="), text);
+            assertTrue(text.startsWith("data directory belongs to another cluster: dataDirectory="), text);
             assertTrue(text.contains("storeClusterId=another; check the coordination URI"), text);
         }
     }
@@ -132,7 +132,8 @@ class BrokerStartTest {
         try (Broker running = Broker.start(config(1).build(), client)) {
             String text = rejection(config(1).dataDirectory(root.resolve("other-folder")));
 
-            assertTrue(text.startsWith("broker id is in use by another data folder: brokerId=1, host=127.0.0.1"), text);
+            assertTrue(
+                    text.startsWith("broker id is in use by another data directory: brokerId=1, host=127.0.0.1"), text);
             assertTrue(text.contains("give each broker its own id"), text);
             assertTrue(running.address().startsWith("127.0.0.1:"), running.address());
         }

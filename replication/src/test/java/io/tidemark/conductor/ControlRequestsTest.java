@@ -18,9 +18,9 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
-import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -49,7 +49,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Requests that the lane forwards, and their answers. */
+/** Requests that lanes forward to the conductor. */
 class ControlRequestsTest implements ControlRequests.Host {
     private static final long CONNECTION = 31;
     private static final int MIN_ISR_DEFAULT = 4;
@@ -58,7 +58,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     private final MessageReader reader = new MessageReader();
     private final ControlRequests requests = new ControlRequests(1, MIN_ISR_DEFAULT, this);
     private final List<byte[]> replies = new ArrayList<>();
-    private final List<ControllerRequest> wishes = new ArrayList<>();
+    private final List<ControllerRequest> submitted = new ArrayList<>();
     private final List<VersionedRecord> received = new ArrayList<>();
     private final List<UUID> receivedDeletions = new ArrayList<>();
     private @Nullable AdminResult result;
@@ -68,9 +68,9 @@ class ControlRequestsTest implements ControlRequests.Host {
     private long epoch = 5;
     private long waitNs;
 
-    // Another broker asks whether this one has found a process dead; the answer may come late.
+    // The reply to a witness request may be delayed.
     @Test
-    void shouldTestifyWhenTheVerdictIsThere() {
+    void shouldReplyToAWitnessRequestOnceDecided() {
         writer.witnessRequest().correlationId(9).brokerId(2).incarnation(7);
         byte[] message = writer.copy();
         requests.handle(CONNECTION, WitnessRequestDecoder.TEMPLATE_ID, message);
@@ -100,24 +100,23 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldAnswerWithTheNewTopic() {
+    void shouldReplyWithTheNewTopic() {
         result = new AdminResult.Done(Records.TOPIC);
 
         AdminReply reply = createTopic(3, 3, 2);
 
         assertEquals(new AdminReply(ErrorCode.NONE, Records.TOPIC.topicId(), List.of(), ""), reply);
-        assertEquals(new CreateTopic("orders", 3, 3, 2, Durability.REPLICATED), wishes.get(0));
+        assertEquals(new CreateTopic("orders", 3, 3, 2, Durability.REPLICATED), submitted.get(0));
     }
 
-    // The minimum of in-sync replicas that nobody named is the broker's setting.
     @Test
     void shouldFillInTheMinimumOfTheConfigurationWhenTheClientNamesNone() {
         result = new AdminResult.Exists("x");
         createTopic(3, 3, 0);
         createTopic(3, 3, -1);
 
-        assertEquals(MIN_ISR_DEFAULT, ((CreateTopic) wishes.get(0)).minIsr());
-        assertEquals(MIN_ISR_DEFAULT, ((CreateTopic) wishes.get(1)).minIsr());
+        assertEquals(MIN_ISR_DEFAULT, ((CreateTopic) submitted.get(0)).minIsr());
+        assertEquals(MIN_ISR_DEFAULT, ((CreateTopic) submitted.get(1)).minIsr());
     }
 
     @Test
@@ -147,7 +146,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         assertEquals(0, reply.producerEpoch());
     }
 
-    // After an outcome that is not known, a producer raises its epoch; when there is none left, it gets another id.
+    // A producer bumps its epoch after an unknown outcome, and gets a new id when the epochs are exhausted.
     @Test
     void shouldRaiseTheEpochOfAProducerThatHasAnId() {
         InitProducerIdReplyDecoder reply = initProducerId(77, (short) 3);
@@ -183,7 +182,6 @@ class ControlRequestsTest implements ControlRequests.Host {
                 ErrorCode.STALE_CONTROLLER_EPOCH, ErrorCode.of(updateStates(5).code()));
     }
 
-    // The answer has the end of a log that was asked for, and of no other.
     @Test
     void shouldTellWhereALogEndsWhenAsked() {
         assertEquals(0, updateStates(5).logEnds().count());
@@ -239,19 +237,21 @@ class ControlRequestsTest implements ControlRequests.Host {
         assertTrue(replies.isEmpty());
     }
 
-    // A broker that has not answered in time: the topic is there, and the answer says which one.
+    // A broker times out, but the topic exists and the reply has its id.
     @Test
-    void shouldPassOnWhoDidNotAnswer() {
-        result = new AdminResult.Unanswered(Records.TOPIC, "not yet: withoutAnswer=[3]");
+    void shouldReportBrokersThatTimedOut() {
+        result = new AdminResult.Unanswered(Records.TOPIC, "not yet: pendingBrokers=[3]");
 
         assertEquals(
                 new AdminReply(
-                        ErrorCode.REPLICAS_NOT_READY, Records.TOPIC.topicId(), List.of(), "not yet: withoutAnswer=[3]"),
+                        ErrorCode.REPLICAS_NOT_READY,
+                        Records.TOPIC.topicId(),
+                        List.of(),
+                        "not yet: pendingBrokers=[3]"),
                 createTopic(3, 3, 2));
         assertEquals(1_000_000_000L, waitNs);
     }
 
-    // What this version does not know is refused, and not taken for something else.
     @Test
     void shouldRejectCommandsThatItDoesNotUnderstand() {
         assertInvalid(
@@ -273,10 +273,9 @@ class ControlRequestsTest implements ControlRequests.Host {
         assertInvalid(
                 command(Map.of(), List.of(new AdminCommand.Target("", 1, List.of(1)))),
                 "the assignment must name the new partitions in order: topic=t, partition=1, expected=0");
-        assertTrue(wishes.isEmpty());
+        assertTrue(submitted.isEmpty());
     }
 
-    // Every part of a command arrives.
     @Test
     void shouldTakeCommandsWithAllTheirParts() {
         result = new AdminResult.Done(Records.TOPIC);
@@ -300,8 +299,8 @@ class ControlRequestsTest implements ControlRequests.Host {
                         Placement.SEQUENTIAL,
                         List.of(List.of(3, 1), List.of(1, 2)),
                         TopicConfig.DEFAULT),
-                wishes.get(0));
-        assertEquals(new AddPartitions("t", 5, Placement.SPREAD, List.of(List.of(2))), wishes.get(1));
+                submitted.get(0));
+        assertEquals(new AddPartitions("t", 5, Placement.SPREAD, List.of(List.of(2))), submitted.get(1));
     }
 
     private static AdminCommand command(Map<String, String> settings, List<AdminCommand.Target> targets) {
@@ -397,8 +396,8 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
-    public boolean admin(ControllerRequest wish, long wait, Consumer<@Nullable AdminResult> reply) {
-        wishes.add(wish);
+    public boolean admin(ControllerRequest request, long wait, Consumer<@Nullable AdminResult> reply) {
+        submitted.add(request);
         waitNs = wait;
         if (isController) {
             reply.accept(result);
@@ -425,7 +424,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
-    public void testify(Replica process, Consumer<Boolean> verdict) {
+    public void confirmFailure(Replica process, Consumer<Boolean> verdict) {
         asked.put(process, verdict);
     }
 

@@ -91,9 +91,9 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(grown, Records.stored(cluster));
     }
 
-    // The controller moved the leadership while the proposal was on its way.
+    // The controller moves the leadership while the proposal is in flight.
     @Test
-    void shouldAnswerWithTheStoredRecordWhenAnotherWroteBefore() {
+    void shouldReplyWithTheStoredRecordWhenAnotherWroteBefore() {
         PartitionState from = given(ONE, TWO, THREE);
         PartitionState moved = from.withLeader(TWO, List.of(TWO, THREE), List.of());
         Records.overwrite(cluster, moved);
@@ -106,9 +106,9 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(0, proposals.openCount());
     }
 
-    // CP-12: the write was applied, but the answer is lost; repeated, it finds itself there.
+    // CP-12: the write commits but its reply is lost; the retry finds it.
     @Test
-    void shouldFindItsOwnWriteWhenTheAnswerIsLost() {
+    void shouldFindItsOwnWriteWhenTheReplyIsLost() {
         PartitionState from = given(ONE, TWO, THREE);
         PartitionState shrunk = from.withIsr(List.of(ONE, TWO), List.of());
         cluster.faults().dropNextReply(client);
@@ -121,7 +121,7 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(shrunk, Records.stored(cluster));
     }
 
-    // CP-12: the request is lost; reading back an unmoved record would settle nothing, so the write is repeated.
+    // CP-12: the request is lost. Reading back an unchanged state proves nothing, so the write is retried.
     @Test
     void shouldWriteAgainWhenTheRequestIsLost() {
         PartitionState from = given(ONE, TWO, THREE);
@@ -139,7 +139,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
     // The request is lost, and before it is repeated the controller writes.
     @Test
-    void shouldAnswerConflictWhenAnotherWroteAfterALostRequest() {
+    void shouldReplyConflictWhenAnotherWroteAfterALostRequest() {
         PartitionState from = given(ONE, TWO, THREE);
         PartitionState shrunk = from.withIsr(List.of(ONE, TWO), List.of());
         cluster.faults().dropNextRequest(client);
@@ -154,7 +154,7 @@ class IsrProposalsTest implements IsrProposals.Events {
     }
 
     @Test
-    void shouldGoOnTryingWhileCoordinationIsAway() {
+    void shouldRetryWhileCoordinationIsDown() {
         PartitionState from = given(ONE, TWO, THREE);
         cluster.faults().disconnect(client);
         PartitionState shrunk = from.withIsr(List.of(ONE, TWO), List.of());
@@ -181,7 +181,7 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(from, Records.stored(cluster));
     }
 
-    // The joiner restarts between the leader's look at the registrations and the write.
+    // The joiner restarts between the leader's registration check and the write.
     @Test
     void shouldRejectGrowthWhenTheJoinerRestartedAndTheViewIsOld() {
         PartitionState from = given(ONE, TWO);
@@ -213,7 +213,7 @@ class IsrProposalsTest implements IsrProposals.Events {
     void shouldRejectGrowthWhenTheJoinerIsLeaving() {
         PartitionState from = given(ONE, TWO);
         BrokerRegistration leaving = new BrokerRegistration(
-                3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "folder-3", BrokerRegistration.Status.LEAVING);
+                3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "storage-3", BrokerRegistration.Status.LEAVING);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));
@@ -224,7 +224,7 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(from, Records.stored(cluster));
     }
 
-    // A growth is in doubt, and its joiner goes away: the doubt is settled by moving the record, not by looking at it.
+    // An expansion has an unknown outcome and its joiner leaves. An epoch bump resolves it; a read would not.
     @Test
     void shouldMoveTheRecordWhenADoubtfulGrowthCannotBeRepeated() {
         PartitionState from = given(ONE, TWO);
@@ -240,7 +240,7 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(settled, Records.stored(cluster));
     }
 
-    // A zombie: its registration is gone, and somebody registered again under its id.
+    // A zombie leader, whose broker id has registered again.
     @Test
     void shouldWriteNothingWhenTheOwnRegistrationIsOfALaterIncarnation() {
         PartitionState from = given(ONE, TWO, THREE);
@@ -268,9 +268,8 @@ class IsrProposalsTest implements IsrProposals.Events {
         assertEquals(from, Records.stored(cluster));
     }
 
-    // The record is ahead of the proposal: the lane had not heard yet.
     @Test
-    void shouldAnswerAtOnceWhenTheProposalIsMadeFromAnOldRecord() {
+    void shouldReplyAtOnceWhenTheProposalIsMadeFromAnOldRecord() {
         PartitionState from = given(ONE, TWO, THREE);
         PartitionState first = from.withIsr(List.of(ONE, TWO), List.of());
         propose(first);

@@ -26,8 +26,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes of an ISR change: {@link IsrProposals} writes it to a store in memory, which moves on between the moment
- * when the change is asked for and the one when its transaction arrives. The same case is tried once.
+ * Runs {@link IsrProposals} against an in-memory store that changes while the write is in flight. Caches each result.
  */
 public final class IsrWrites {
     /**
@@ -51,22 +50,15 @@ public final class IsrWrites {
     private final IntPredicate conditions;
     private final Map<Case, Boolean> known = new HashMap<>();
 
-    /**
-     * Begins with no case tried.
-     *
-     * @param conditions which of a transaction's conditions reach the store, by their places; all of them, unless it is
-     *     to be seen what each is good for
-     */
+    /** The predicate selects, by index, the transaction conditions that the store checks. */
     public IsrWrites(IntPredicate conditions) {
         this.conditions = conditions;
     }
 
-    /** How many cases were tried. */
     public int count() {
         return known.size();
     }
 
-    /** Whether the change is stored. */
     public boolean isStored(Case one) {
         return known.computeIfAbsent(one, this::write);
     }
@@ -137,7 +129,7 @@ public final class IsrWrites {
         return all;
     }
 
-    /** What the lane would be told. */
+    /** Captures the outcome for the lane. */
     private static final class Outcome implements IsrProposals.Events {
         private boolean isCommitted;
 
@@ -149,12 +141,12 @@ public final class IsrWrites {
 
         @Override
         public void recordSeen(VersionedRecord record) {
-            // The next case begins anew.
+            // Each case has its own view.
         }
 
         @Override
         public void registrationGone(String reason) {
-            // Nothing was stored, and nobody is told.
+            // Nothing was stored.
         }
 
         @Override

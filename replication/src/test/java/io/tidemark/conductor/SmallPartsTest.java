@@ -32,9 +32,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Queue, outbox, pauses, and the reading of topics. */
+/** The command queue, lane outbox, backoff, topic decoding and cluster view. */
 class SmallPartsTest {
-    // At the limit a command is taken; one past it is refused, and that is remembered.
     @Test
     void shouldRejectCommandsWhenTheQueueIsFull() {
         ConductorQueue queue = new ConductorQueue("conductor", 4);
@@ -45,13 +44,13 @@ class SmallPartsTest {
             int number = i;
             queue.execute(() -> ran.add(number));
         }
-        assertFalse(queue.isOverflown());
+        assertFalse(queue.hasOverflowed());
 
         RejectedExecutionException full =
                 assertThrows(RejectedExecutionException.class, () -> queue.execute(() -> ran.add(9)));
 
         assertEquals("command queue is full: owner=conductor, capacity=4", full.getMessage());
-        assertTrue(queue.isOverflown());
+        assertTrue(queue.hasOverflowed());
         assertEquals(5, wakeUps.get());
         assertEquals(3, queue.drain(3));
         assertEquals(1, queue.drain(3));
@@ -61,14 +60,13 @@ class SmallPartsTest {
         assertEquals(0, queue.drain(3));
     }
 
-    // What comes later must not overtake what waits.
     @Test
     void shouldKeepTheOrderWhenTheLaneHasNoRoom() {
         LaneOutbox outbox = new LaneOutbox();
         List<String> said = new ArrayList<>();
         AtomicInteger room = new AtomicInteger(1);
         for (String text : List.of("a", "b", "c")) {
-            outbox.say(() -> room.getAndDecrement() > 0 && said.add(text));
+            outbox.send(() -> room.getAndDecrement() > 0 && said.add(text));
         }
         assertEquals(List.of("a"), said);
         assertEquals(2, outbox.size());
@@ -80,12 +78,11 @@ class SmallPartsTest {
         assertEquals(1, outbox.drain());
         assertEquals(List.of("a", "b", "c"), said);
         assertEquals(0, outbox.drain());
-        outbox.say(() -> false);
+        outbox.send(() -> false);
         outbox.clear();
         assertEquals(0, outbox.size());
     }
 
-    // Pauses double up to a limit, are spread over half of their range, and begin anew after a success.
     @Test
     void shouldWaitLongerAfterEachFailure() {
         Backoff backoff = new Backoff(100, 1000, new SplittableRandom(1));
@@ -142,7 +139,6 @@ class SmallPartsTest {
         assertEquals(1, broken.size());
     }
 
-    // Records never go back, in whatever order they come.
     @Test
     void shouldKeepTheNewestRecord() {
         ClusterView view = new ClusterView();

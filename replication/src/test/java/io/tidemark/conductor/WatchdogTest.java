@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-/** a lane that stands still is noticed; one that has nothing to do, or whose process was stopped, is not. */
+/** a stalled lane is detected; an idle lane or a paused process is not. */
 class WatchdogTest {
     private static final long PATIENCE = 6000;
 
@@ -24,29 +24,29 @@ class WatchdogTest {
             PATIENCE);
 
     @Test
-    void shouldNotTakeAnIdleLaneForOneThatStandsStill() {
+    void shouldNotReportAnIdleLaneAsStalled() {
         for (long now = 0; now < 10 * PATIENCE; now += 100) {
-            assertFalse(watch.isStill(now), "now=" + now);
+            assertFalse(watch.isStalled(now), "now=" + now);
         }
         assertTrue(pings >= 15, "pings=" + pings);
     }
 
     @Test
-    void shouldNoticeALaneThatDoesNotAnswerAndThatMovesAgain() {
+    void shouldDetectAStallAndItsEnd() {
         replies = false;
         long now = 0;
-        while (!watch.isStill(now)) {
+        while (!watch.isStalled(now)) {
             now += 100;
             assertTrue(now <= PATIENCE + 100);
         }
         assertTrue(now >= PATIENCE);
         assertEquals(1, pings);
-        assertTrue(watch.isStill(now + 100));
+        assertTrue(watch.isStalled(now + 100));
         moves++;
-        assertFalse(watch.isStill(now + 200));
+        assertFalse(watch.isStalled(now + 200));
     }
 
-    // A disk that has nothing to force for long, and then a force that takes its time.
+    // A long idle period, followed by a slow fsync.
     @Test
     void shouldNotCountTimeInWhichThereWasNothingToDo() {
         replies = false;
@@ -55,16 +55,16 @@ class WatchdogTest {
             watch.rest();
         }
         for (long until = now + PATIENCE; now < until; now += 100) {
-            assertFalse(watch.isStill(now), "now=" + now);
+            assertFalse(watch.isStalled(now), "now=" + now);
         }
-        assertTrue(watch.isStill(now));
+        assertTrue(watch.isStalled(now));
     }
 
-    // A machine that slept for an hour: neither the lane nor its watch moved.
+    // The machine is suspended for an hour, including the watchdog.
     @Test
-    void shouldNotCountTimeInWhichItDidNotLook() {
-        assertFalse(watch.isStill(0));
-        assertFalse(watch.isStill(3_600_000));
-        assertFalse(watch.isStill(7_200_000));
+    void shouldNotCountTimeInWhichItWasPaused() {
+        assertFalse(watch.isStalled(0));
+        assertFalse(watch.isStalled(3_600_000));
+        assertFalse(watch.isStalled(7_200_000));
     }
 }

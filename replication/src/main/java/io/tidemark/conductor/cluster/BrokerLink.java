@@ -30,100 +30,53 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The controller's connection to one broker, over which it sends records. Only which partitions have news is kept, so
- * that the newest record of each is sent, once, and the memory is bounded by the number of partitions. One request is
- * outstanding. After a connect everything is news: the broker may have missed anything. Owned by the conductor.
+ * The controller's connection to one broker, with one request in flight. It tracks only which partitions have changed
+ * and sends the latest state of each, so memory is bounded by the partition count. Every new connection starts with a
+ * full update.
  */
 public final class BrokerLink implements ConnectionHandler {
-    /** Records in one request, so that a request stays far below the largest frame. */
+    /** Partition states per request; keeps a request far below the frame limit. */
     public static final int RECORDS_MAX = 500;
 
-    /** Deletions in one request; records come after the last of them. */
+    /** Deletions per request. All deletions are sent before any state. */
     public static final int DELETIONS_MAX = 5_000;
 
-    /** How long a broker may take to connect or to answer before the connection is given up. */
+    /** The connect and request timeout. */
     public static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A broker that has no news hears this often that its controller is there; see the conductor's silence limit. */
+    /** The interval of empty updates, which keep a broker from reading all metadata from the store. */
     public static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(10);
 
-    /** What the links of one controller share. */
-    public interface Office {
-        /**
-         * The network.
-         *
-         * @return the conductor's transport
-         */
+    /** The controller term that owns the links. */
+    public interface Context {
         Transport transport();
 
-        /**
-         * How this broker presents itself.
-         *
-         * @return its Hellos
-         */
-        Handshakes hellos();
+        Handshakes handshakes();
 
-        /**
-         * The records.
-         *
-         * @return the view to send from
-         */
         ClusterView view();
 
-        /**
-         * Who the controller is.
-         *
-         * @return this broker's id
-         */
         int brokerId();
 
-        /**
-         * The controller's term.
-         *
-         * @return its epoch
-         */
         long controllerEpoch();
 
-        /**
-         * A broker has seen a later controller.
-         *
-         * @param epoch the later one's epoch
-         */
+        /** A broker has seen a later controller. */
         void superseded(long epoch);
 
-        /**
-         * The connection with a broker broke or could not be made.
-         *
-         * @param broker its id
-         * @param incarnation its registration number
-         */
+        /** The connection with a broker broke or could not be made. */
         void linkLost(int broker, long incarnation);
 
-        /**
-         * A broker has taken records.
-         *
-         * @param broker its id
-         * @param records what it was sent and answered
-         * @param deleted topics of which it was told that they are deleted
-         */
-        void taken(int broker, List<VersionedRecord> records, List<UUID> deleted);
+        /** A broker has acknowledged these states and deletions. */
+        void acknowledged(int broker, List<VersionedRecord> records, List<UUID> deleted);
 
-        /**
-         * A broker has told where one of its logs ends.
-         *
-         * @param id the partition
-         * @param replica the process that has the log
-         * @param end where it ends
-         */
         void logEnd(PartitionId id, Replica replica, LogEnd end);
     }
 
-    private final Office office;
+    private final Context context;
     private final BrokerRegistration broker;
     private final Backoff backoff;
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
-    private final Set<PartitionId> news = new LinkedHashSet<>();
+    private final Set<PartitionId> changed = new LinkedHashSet<>();
     private final Set<UUID> deletions = new LinkedHashSet<>();
     private final Set<PartitionId> asked = new HashSet<>();
     private List<VersionedRecord> sent = List.of();
@@ -131,72 +84,39 @@ public final class BrokerLink implements ConnectionHandler {
     private @Nullable Connection connection;
     private boolean isReady;
     private boolean isFull;
-    private boolean isOutstanding;
+    private boolean isInFlight;
     private boolean isClosed;
     private long correlationId;
     private long deadlineNs;
     private long sentNs;
     private long nowNs;
 
-    /**
-     * Prepares the connection, which {@link #tick} makes.
-     *
-     * @param office what it shares with others
-     * @param broker the other side
-     * @param backoff times between attempts
-     * @param nowNs now
-     */
-    public BrokerLink(Office office, BrokerRegistration broker, Backoff backoff, long nowNs) {
-        this.office = office;
+    public BrokerLink(Context context, BrokerRegistration broker, Backoff backoff, long nowNs) {
+        this.context = context;
         this.broker = broker;
         this.backoff = backoff;
         this.deadlineNs = nowNs;
         this.nowNs = nowNs;
     }
 
-    /**
-     * The other side.
-     *
-     * @return its registration
-     */
     public BrokerRegistration broker() {
         return broker;
     }
 
-    /**
-     * A partition has news.
-     *
-     * @param id the partition
-     */
     public void publish(PartitionId id) {
-        news.add(id);
+        changed.add(id);
     }
 
-    /**
-     * Has the broker asked where its log of a partition ends, once, with the next request.
-     *
-     * @param id the partition
-     */
+    /** Requests the partition's log end once, with the next update. */
     public void askLogEnd(PartitionId id) {
         asked.add(id);
-        news.add(id);
+        changed.add(id);
     }
 
-    /**
-     * A topic is deleted.
-     *
-     * @param topicId its id
-     */
     public void publishDeletion(UUID topicId) {
         deletions.add(topicId);
     }
 
-    /**
-     * Connects, gives up what takes too long, and sends news.
-     *
-     * @param now the time
-     * @return count of things done
-     */
     public int tick(long now) {
         nowNs = now;
         if (isClosed) {
@@ -208,18 +128,17 @@ public final class BrokerLink implements ConnectionHandler {
                 return 0;
             }
             deadlineNs = now + TIMEOUT_NS;
-            connection = office.transport().connect(broker.host(), broker.port(), TIMEOUT_NS, this);
+            connection = context.transport().connect(broker.host(), broker.port(), TIMEOUT_NS, this);
             return 1;
         }
-        if ((isOutstanding || !isReady) && deadlineNs - now <= 0) {
+        if ((isInFlight || !isReady) && deadlineNs - now <= 0) {
             drop(current);
             return 1;
         }
-        boolean isDue = !news.isEmpty() || !deletions.isEmpty() || now - sentNs >= HEARTBEAT_NS;
-        return isReady && !isOutstanding && isDue ? send(current) : 0;
+        boolean isDue = !changed.isEmpty() || !deletions.isEmpty() || now - sentNs >= HEARTBEAT_NS;
+        return isReady && !isInFlight && isDue ? send(current) : 0;
     }
 
-    /** Ends the connection for good. */
     public void close() {
         isClosed = true;
         Connection current = connection;
@@ -232,9 +151,9 @@ public final class BrokerLink implements ConnectionHandler {
         List<UUID> gone = deletions.stream().limit(DELETIONS_MAX).toList();
         gone.forEach(deletions::remove);
         List<VersionedRecord> batch = new ArrayList<>();
-        for (Iterator<PartitionId> all = news.iterator();
+        for (Iterator<PartitionId> all = changed.iterator();
                 all.hasNext() && batch.size() < RECORDS_MAX && deletions.isEmpty(); ) {
-            VersionedRecord record = office.view().record(all.next());
+            VersionedRecord record = context.view().record(all.next());
             all.remove();
             if (record != null) {
                 batch.add(record);
@@ -242,13 +161,13 @@ public final class BrokerLink implements ConnectionHandler {
         }
         UpdateStatesRequestEncoder request = writer.updateStatesRequest()
                 .correlationId(++correlationId)
-                .controllerBroker(office.brokerId())
-                .controllerEpoch(office.controllerEpoch())
-                .full((short) (isFull && news.isEmpty() ? 1 : 0));
+                .controllerBroker(context.brokerId())
+                .controllerEpoch(context.controllerEpoch())
+                .full((short) (isFull && changed.isEmpty() ? 1 : 0));
         UpdateStatesRequestEncoder.StatesEncoder states = request.statesCount(batch.size());
         for (VersionedRecord record : batch) {
-            // The topic may have been changed since the record was written.
-            TopicState newest = office.view().topic(record.id().topicId());
+            // The topic may have changed since the state was written.
+            TopicState newest = context.view().topic(record.id().topicId());
             byte[] topicJson = MetadataJson.encode(newest == null ? record.topic() : newest);
             byte[] stateJson = MetadataJson.encode(record.state());
             states.next()
@@ -267,8 +186,8 @@ public final class BrokerLink implements ConnectionHandler {
         for (UUID topicId : gone) {
             deleted.next().topicIdHigh(topicId.getMostSignificantBits()).topicIdLow(topicId.getLeastSignificantBits());
         }
-        isFull &= !news.isEmpty();
-        isOutstanding = true;
+        isFull &= !changed.isEmpty();
+        isInFlight = true;
         sent = batch;
         sentDeletions = gone;
         sentNs = nowNs;
@@ -281,14 +200,14 @@ public final class BrokerLink implements ConnectionHandler {
     private void drop(Connection current) {
         connection = null;
         isReady = false;
-        isOutstanding = false;
+        isInFlight = false;
         deadlineNs = nowNs + backoff.nextNs();
         current.close();
     }
 
     @Override
     public void onOpen(Connection opened) {
-        office.hellos().encode(writer, Role.CONTROLLER, office.controllerEpoch());
+        context.handshakes().encode(writer, Role.CONTROLLER, context.controllerEpoch());
         opened.send(writer.buffer(), 0, writer.length());
         opened.flush();
     }
@@ -300,13 +219,13 @@ public final class BrokerLink implements ConnectionHandler {
         }
         if (frame.templateId() == HelloReplyEncoder.TEMPLATE_ID) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            greeted(from, ErrorCode.of(reply.code()), reply.incarnation());
+            handshakeDone(from, ErrorCode.of(reply.code()), reply.incarnation());
         } else if (frame.templateId() == UpdateStatesReplyEncoder.TEMPLATE_ID) {
             UpdateStatesReplyDecoder reply =
                     reader.updateStatesReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
             replied(from, ErrorCode.of(reply.code()), reply.controllerEpoch());
             for (UpdateStatesReplyDecoder.LogEndsDecoder end : reply.logEnds()) {
-                office.logEnd(
+                context.logEnd(
                         new PartitionId(new UUID(end.topicIdHigh(), end.topicIdLow()), end.partition()),
                         new Replica(broker.broker(), broker.incarnation()),
                         new LogEnd(end.lastEpoch(), end.endOffset()));
@@ -316,28 +235,28 @@ public final class BrokerLink implements ConnectionHandler {
         }
     }
 
-    private void greeted(Connection from, ErrorCode code, long incarnation) {
+    private void handshakeDone(Connection from, ErrorCode code, long incarnation) {
         if (code != ErrorCode.NONE || incarnation != broker.incarnation()) {
-            // Not (yet, or any more) the life that was registered: the registrations will tell.
+            // Not the registered incarnation. Retry until the registration changes.
             drop(from);
             return;
         }
         backoff.reset();
         isReady = true;
         isFull = true;
-        deletions.addAll(office.view().deleted());
-        news.addAll(office.view().partitions());
+        deletions.addAll(context.view().deleted());
+        changed.addAll(context.view().partitions());
         send(from);
     }
 
     private void replied(Connection from, ErrorCode code, long epoch) {
-        isOutstanding = false;
+        isInFlight = false;
         if (code == ErrorCode.STALE_CONTROLLER_EPOCH) {
-            office.superseded(epoch);
+            context.superseded(epoch);
         } else if (code != ErrorCode.NONE) {
             drop(from);
         } else {
-            office.taken(broker.broker(), sent, sentDeletions);
+            context.acknowledged(broker.broker(), sent, sentDeletions);
         }
         sent = List.of();
         sentDeletions = List.of();
@@ -358,9 +277,9 @@ public final class BrokerLink implements ConnectionHandler {
         if (closed == connection) {
             connection = null;
             isReady = false;
-            isOutstanding = false;
+            isInFlight = false;
             deadlineNs = nowNs + backoff.nextNs();
-            office.linkLost(broker.broker(), broker.incarnation());
+            context.linkLost(broker.broker(), broker.incarnation());
         }
     }
 }

@@ -17,40 +17,19 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/**
- * Follows the registered brokers: one watch, whatever their number. Listeners' calls are carried to the conductor,
- * which owns the rest.
- */
+/** Tracks all broker registrations with one watch, and delivers the events on the conductor's thread. */
 public final class BrokersWatch implements WatchListener {
-    /** What the conductor does about it. Called on the conductor. */
+    /** Receives changes of the registrations. */
     public interface Events {
-        /**
-         * The registered brokers.
-         *
-         * @param registered by id, immutable
-         */
         void brokers(Map<Integer, KnownBroker> registered);
 
-        /**
-         * What the watch saw of this broker's own key.
-         *
-         * @param entry the entry, empty if the key is gone
-         * @param revision of the store when it was seen
-         */
+        /** Reports this broker's registration at a store revision; empty if the key does not exist. */
         void ownKey(Optional<Entry> entry, long revision);
 
-        /**
-         * A registration cannot be read; it is passed over.
-         *
-         * @param broken names the key
-         */
-        void brokenValue(MetadataFormatException broken);
+        /** Reports a malformed registration, which is skipped. */
+        void malformedValue(MetadataFormatException broken);
 
-        /**
-         * The brokers may be out of date until they are told again.
-         *
-         * @param cause why
-         */
+        /** The watch is degraded, so the broker list may be stale until the next update. */
         void attemptFailed(Throwable cause);
     }
 
@@ -65,15 +44,7 @@ public final class BrokersWatch implements WatchListener {
         this.events = events;
     }
 
-    /**
-     * Begins to watch.
-     *
-     * @param coordination the service
-     * @param brokerId this broker
-     * @param conductor runs tasks on the conductor
-     * @param events who is told
-     * @return the watch, to be closed by the caller
-     */
+    /** Opens the watch, which the caller must close. */
     public static Watch open(Coordination coordination, int brokerId, Executor conductor, Events events) {
         return coordination.watch(MetadataKeys.BROKER_IDS, new BrokersWatch(brokerId, conductor, events));
     }
@@ -127,7 +98,7 @@ public final class BrokersWatch implements WatchListener {
                     new KnownBroker(MetadataJson.decodeBroker(entry.key().path(), entry.value()), entry.version()));
         } catch (MetadataFormatException broken) {
             known.remove(id.get());
-            events.brokenValue(broken);
+            events.malformedValue(broken);
         }
     }
 }

@@ -19,11 +19,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this broker knows of the cluster: brokers with the versions of their registrations, topics, and the newest
- * record of every partition with its version. Fed by watches, by the controller's messages and by this broker's own
- * writes, in any order; records never go back.
+ * This broker's cache of registrations, topics and partition states. Watches, the controller and local writes update it
+ * in any order; an older state never replaces a newer one.
  *
- * <p><b>Threading:</b> owned by the conductor, but for {@link #image}, which any thread may read.
+ * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #image}.
  */
 public final class ClusterView {
     private final Map<Integer, PeerAddress> lastAddresses = new HashMap<>();
@@ -31,7 +30,7 @@ public final class ClusterView {
     private final Map<PartitionId, VersionedRecord> records = new LinkedHashMap<>();
     private final Map<PartitionId, VersionedRecord> unpublished = new LinkedHashMap<>();
     private final Set<UUID> unpublishedTopics = new LinkedHashSet<>();
-    /** Topics that are known to be deleted, so that no late record brings them back. */
+    /** Deleted topics, kept so that a late update cannot restore them. */
     private final Set<UUID> deleted = new LinkedHashSet<>();
 
     private final Set<UUID> unpublishedDeletions = new LinkedHashSet<>();
@@ -41,23 +40,14 @@ public final class ClusterView {
     private long controllerEpoch;
     private volatile ClusterImage image = ClusterImage.empty("");
 
-    /** Knows nothing yet. */
     public ClusterView() {}
 
-    /**
-     * The view as it was last published. Any thread.
-     *
-     * @return an immutable image
-     */
+    /** Returns the last published snapshot. */
     public ClusterImage image() {
         return image;
     }
 
-    /**
-     * Names the cluster. Done once; another name would be another cluster, which registration refuses.
-     *
-     * @param clusterId its id
-     */
+    /** Sets the cluster id, which never changes: registration rejects another cluster. */
     public void cluster(String clusterId) {
         if (!image.clusterId().equals(clusterId)) {
             image = ClusterImage.empty(clusterId);
@@ -68,11 +58,6 @@ public final class ClusterView {
         }
     }
 
-    /**
-     * Replaces the registered brokers.
-     *
-     * @param registered by id
-     */
     public void brokers(Map<Integer, KnownBroker> registered) {
         brokers = new TreeMap<>(registered);
         for (KnownBroker known : registered.values()) {
@@ -84,45 +69,23 @@ public final class ClusterView {
         isDirty = true;
     }
 
-    /**
-     * A registered broker.
-     *
-     * @param broker its id
-     * @return what was last seen of it, null if it is not registered
-     */
     @Nullable
     public KnownBroker broker(int broker) {
         return brokers.get(broker);
     }
 
-    /**
-     * All registered brokers.
-     *
-     * @return their registrations by id, a copy
-     */
     public Map<Integer, BrokerRegistration> registrations() {
         Map<Integer, BrokerRegistration> all = new TreeMap<>();
         brokers.forEach((id, known) -> all.put(id, known.registration()));
         return all;
     }
 
-    /**
-     * Where a broker was last registered, also if it is not any more.
-     *
-     * @param broker its id
-     * @return the address, null if it was never seen
-     */
+    /** Returns the last registered address, even of a broker that has left; null if it was never seen. */
     @Nullable
     public PeerAddress lastAddress(int broker) {
         return lastAddresses.get(broker);
     }
 
-    /**
-     * Takes note of the controller.
-     *
-     * @param broker its id, {@link ClusterImage#NO_CONTROLLER} if it left
-     * @param epoch its term
-     */
     public void controller(int broker, long epoch) {
         if (epoch >= controllerEpoch && (epoch != controllerEpoch || broker != controllerBroker)) {
             controllerBroker = broker;
@@ -131,30 +94,17 @@ public final class ClusterView {
         }
     }
 
-    /**
-     * Who is controller, as far as this broker was told.
-     *
-     * @return its id, {@link ClusterImage#NO_CONTROLLER} if it is not known or has left
-     */
+    /** Returns the controller's broker id, or {@link ClusterImage#NO_CONTROLLER}. */
     public int controllerBroker() {
         return controllerBroker;
     }
 
-    /**
-     * The highest controller epoch seen.
-     *
-     * @return the epoch, 0 if none was seen
-     */
+    /** Returns the highest controller epoch seen, initially 0. */
     public long controllerEpoch() {
         return controllerEpoch;
     }
 
-    /**
-     * Takes a record.
-     *
-     * @param record the record
-     * @return false if the known one is as new, or the topic is deleted
-     */
+    /** Applies a state. Returns false if it is not newer than the known one or its topic is deleted. */
     public boolean apply(VersionedRecord record) {
         if (deleted.contains(record.id().topicId())) {
             return false;
@@ -170,11 +120,6 @@ public final class ClusterView {
         return true;
     }
 
-    /**
-     * Takes a topic. One that is not newer than the known one, or deleted, changes nothing.
-     *
-     * @param topic the topic
-     */
     public void apply(TopicState topic) {
         TopicState known = topics.get(topic.topicId());
         if (!deleted.contains(topic.topicId()) && (known == null || topic.isNewerThan(known))) {
@@ -184,12 +129,7 @@ public final class ClusterView {
         }
     }
 
-    /**
-     * Takes the news that a topic is deleted, for ever.
-     *
-     * @param topicId the topic's id, which may not be known
-     * @return false if that was known
-     */
+    /** Marks a topic as permanently deleted. Returns false if it already was. */
     public boolean delete(UUID topicId) {
         if (!deleted.add(topicId)) {
             return false;
@@ -204,90 +144,44 @@ public final class ClusterView {
         return true;
     }
 
-    /**
-     * Whether a topic is known to be deleted.
-     *
-     * @param topicId the topic's id
-     * @return true from then on
-     */
     public boolean isDeleted(UUID topicId) {
         return deleted.contains(topicId);
     }
 
-    /**
-     * The topics that are known to be deleted.
-     *
-     * @return their ids, a view
-     */
     Set<UUID> deleted() {
         return Collections.unmodifiableSet(deleted);
     }
 
-    /**
-     * The newest record of a partition.
-     *
-     * @param id the partition
-     * @return the record, null if it is not known
-     */
     @Nullable
     public VersionedRecord record(PartitionId id) {
         return records.get(id);
     }
 
-    /**
-     * The name of a partition, for messages.
-     *
-     * @param id the partition
-     * @return topic and number; the id while no record is known
-     */
+    /** Returns a name such as {@code orders-0}, or the id of an unknown partition. */
     public String nameOf(PartitionId id) {
         VersionedRecord record = records.get(id);
         return record == null ? id.toString() : record.topic().name() + "-" + id.partition();
     }
 
-    /**
-     * The newest records of all partitions.
-     *
-     * @return the records, a copy
-     */
     public List<VersionedRecord> records() {
         return new ArrayList<>(records.values());
     }
 
-    /**
-     * The partitions that are known.
-     *
-     * @return their ids, a view
-     */
+    /** Returns a live view of the known partitions. */
     public Collection<PartitionId> partitions() {
         return records.keySet();
     }
 
-    /**
-     * All topics.
-     *
-     * @return a copy
-     */
     public List<TopicState> topics() {
         return new ArrayList<>(topics.values());
     }
 
-    /**
-     * A topic.
-     *
-     * @param topicId its id
-     * @return the topic, null if it is not known
-     */
     @Nullable
     public TopicState topic(UUID topicId) {
         return topics.get(topicId);
     }
 
-    /**
-     * Publishes what changed since the last call.
-     *
-     * @return true if there was something
-     */
+    /** Publishes a new image if anything has changed, and returns whether it did. */
     public boolean publish() {
         if (!isDirty) {
             return false;

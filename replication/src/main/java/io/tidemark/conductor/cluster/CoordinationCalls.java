@@ -6,30 +6,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/**
- * Continues calls to the coordination service on the conductor, whatever thread they end on. Stateless but for the
- * executor.
- */
+/** Runs the callbacks of asynchronous calls on the conductor's thread, with failures unwrapped. */
 public final class CoordinationCalls {
     private final Executor conductor;
 
-    /**
-     * Makes the bridge.
-     *
-     * @param conductor runs tasks on the conductor
-     */
     public CoordinationCalls(Executor conductor) {
         this.conductor = conductor;
     }
 
-    /**
-     * Continues a call.
-     *
-     * @param <T> type of its result
-     * @param stage the call
-     * @param onResult is given its result, on the conductor
-     * @param onFailure is given why there is none, unwrapped, on the conductor
-     */
     public <T> void then(CompletionStage<T> stage, Consumer<? super T> onResult, Consumer<Throwable> onFailure) {
         var unused = stage.whenComplete((result, failure) -> conductor.execute(() -> {
             if (failure == null) {
@@ -43,12 +27,6 @@ public final class CoordinationCalls {
         }));
     }
 
-    /**
-     * The failure below the wrappers of futures.
-     *
-     * @param failure as a future reported it
-     * @return the failure itself
-     */
     public static Throwable unwrap(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)

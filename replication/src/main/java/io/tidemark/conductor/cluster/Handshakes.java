@@ -4,50 +4,31 @@ import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 
-/**
- * How this broker presents itself on the connections that its conductor opens. Owned by the conductor.
- */
+/** Encodes the Hello for the connections that the conductor opens. */
 public final class Handshakes {
     private final int brokerId;
     private long incarnation = -1;
     private String clusterId = "";
 
-    /**
-     * Begins unregistered.
-     *
-     * @param brokerId id of this broker
-     */
     public Handshakes(int brokerId) {
         this.brokerId = brokerId;
     }
 
-    /**
-     * Takes a new registration.
-     *
-     * @param newIncarnation its number
-     * @param newClusterId the cluster
-     */
+    public int brokerId() {
+        return brokerId;
+    }
+
     public void registered(long newIncarnation, String newClusterId) {
         incarnation = newIncarnation;
         clusterId = newClusterId;
     }
 
-    /**
-     * The last registration.
-     *
-     * @return its number, -1 before the first one
-     */
+    /** Returns the last registered incarnation, or -1 before the first. */
     public long incarnation() {
         return incarnation;
     }
 
-    /**
-     * Encodes a Hello to lane 0, where control connections go.
-     *
-     * @param writer into which
-     * @param role what this side wants to be
-     * @param controllerEpoch term of the controller, -1 for other roles
-     */
+    /** Encodes a Hello for lane 0, which serves control connections. The epoch is -1 except for a controller. */
     public void encode(MessageWriter writer, Role role, long controllerEpoch) {
         writer.hello()
                 .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)

@@ -18,47 +18,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the whole state once: by the snapshots of two watches, which are then closed. Brokers do not watch partitions;
- * the controller tells them what changes. The tombstones are read after the topics: a topic that is deleted in between
- * is in both, and never in neither. Owned by the conductor.
+ * Reads all partition states and tombstones from the initial snapshots of two short-lived watches. Tombstones are read
+ * last, so a topic that is deleted in between appears in both results instead of neither.
  */
 public final class StateReader {
-    /** Is given what was read, on the conductor. */
+    /** Receives the result on the conductor's thread. */
     @FunctionalInterface
     public interface Receiver {
-        /**
-         * Everything was read.
-         *
-         * @param records of all partitions; some may belong to deleted topics
-         * @param deleted ids of the topics with a tombstone
-         */
+        /** Receives all states, possibly including those of deleted topics, and the topics that have a tombstone. */
         public void read(List<VersionedRecord> records, List<UUID> deleted);
     }
 
     private final Coordination coordination;
     private final Executor conductor;
-    private final Consumer<MetadataFormatException> onBroken;
+    private final Consumer<MetadataFormatException> onMalformed;
     private @Nullable Watch watch;
     private int reading;
 
-    /**
-     * Makes a reader that reads nothing yet.
-     *
-     * @param coordination the service
-     * @param conductor runs tasks on the conductor
-     * @param onBroken is told of values that cannot be read
-     */
-    public StateReader(Coordination coordination, Executor conductor, Consumer<MetadataFormatException> onBroken) {
+    public StateReader(Coordination coordination, Executor conductor, Consumer<MetadataFormatException> onMalformed) {
         this.coordination = coordination;
         this.conductor = conductor;
-        this.onBroken = onBroken;
+        this.onMalformed = onMalformed;
     }
 
-    /**
-     * Reads everything. A reading that is under way is given up.
-     *
-     * @param receiver is given all of it
-     */
+    /** Starts a read, cancelling any that is in progress. */
     public void read(Receiver receiver) {
         close();
         int current = ++reading;
@@ -70,16 +53,11 @@ public final class StateReader {
         }));
     }
 
-    /**
-     * Whether a reading is under way.
-     *
-     * @return false once everything was read
-     */
     public boolean isReading() {
         return watch != null;
     }
 
-    /** Takes the first snapshot of the reading that is under way, and closes its watch. */
+    /** Delivers the first snapshot of the current read and closes the watch. */
     private final class Once implements WatchListener {
         private final int current;
         private final Consumer<List<Entry>> receiver;
@@ -107,7 +85,7 @@ public final class StateReader {
 
         @Override
         public void onChanges(List<Change> changes, long revision) {
-            // The watch is closed after the snapshot; the controller tells the rest.
+            // Only the snapshot is needed; the controller sends later changes.
         }
     }
 
@@ -118,7 +96,6 @@ public final class StateReader {
                 .toList();
     }
 
-    /** Gives up what is under way. */
     public void close() {
         reading++;
         Watch open = watch;
@@ -130,10 +107,10 @@ public final class StateReader {
 
     private List<VersionedRecord> decode(List<Entry> entries) {
         List<VersionedRecord> records = new ArrayList<>();
-        new TopicEntries(onBroken).read(entries, new TopicEntries.Receiver() {
+        new TopicEntries(onMalformed).read(entries, new TopicEntries.Receiver() {
             @Override
             public void topic(TopicState topic) {
-                // Comes again with each record of it.
+                // Each partition state carries its topic.
             }
 
             @Override

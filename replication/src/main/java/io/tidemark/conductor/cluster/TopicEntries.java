@@ -17,76 +17,44 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Turns the entries below {@code /brokers/topics} into records. A partition's record is passed on once its topic is
- * known and has so many partitions, whatever comes first; records of a topic, or of added partitions, that were never
- * finished are kept back. One broken value is reported and harms no other. Owned by the conductor.
+ * Decodes the entries under {@code /brokers/topics}. A partition state is withheld until its topic is known and
+ * includes that partition, which hides unfinished creations and additions. Malformed values are reported and skipped.
  */
 public final class TopicEntries {
-    /** Receives what was read. */
+    /** Receives the decoded values. */
     public interface Receiver {
-        /**
-         * A topic was read.
-         *
-         * @param topic the topic
-         */
         void topic(TopicState topic);
 
-        /**
-         * A partition's record was read.
-         *
-         * @param record the record
-         */
         void record(VersionedRecord record);
     }
 
-    private final Consumer<MetadataFormatException> onBroken;
+    private final Consumer<MetadataFormatException> onMalformed;
     private final Map<UUID, TopicState> topics = new HashMap<>();
     private final Map<UUID, Map<PartitionId, Entry>> waiting = new HashMap<>();
-    /** Names of topics whose own record cannot be read: what they have is not known. */
+    /** Topics with a malformed value, whose partitions must not be treated as orphans. */
     private final Set<String> unreadable = new HashSet<>();
 
-    /**
-     * Begins empty.
-     *
-     * @param onBroken is told of values that cannot be read
-     */
-    public TopicEntries(Consumer<MetadataFormatException> onBroken) {
-        this.onBroken = onBroken;
+    public TopicEntries(Consumer<MetadataFormatException> onMalformed) {
+        this.onMalformed = onMalformed;
     }
 
-    /** Forgets everything, before a new snapshot. */
     public void clear() {
         topics.clear();
         waiting.clear();
         unreadable.clear();
     }
 
-    /**
-     * Whether a topic was read.
-     *
-     * @param topicId its id
-     * @return false also for one whose record cannot be read
-     */
+    /** Returns whether the topic was decoded successfully. */
     public boolean has(UUID topicId) {
         return topics.containsKey(topicId);
     }
 
-    /**
-     * Forgets a topic that is deleted.
-     *
-     * @param topicId its id
-     */
     public void forget(UUID topicId) {
         topics.remove(topicId);
         waiting.remove(topicId);
     }
 
-    /**
-     * Reads entries.
-     *
-     * @param entries of any kind, in any order; strange ones are passed over
-     * @param receiver is given topics, then records
-     */
+    /** Decodes entries given in any order, delivering topics before states. Ignores unknown keys. */
     public void read(List<Entry> entries, Receiver receiver) {
         List<Entry> states = new ArrayList<>();
         List<TopicState> found = new ArrayList<>();
@@ -128,7 +96,7 @@ public final class TopicEntries {
         }
     }
 
-    /** Passes on what waited for a topic, or for its number of partitions. */
+    /** Delivers the withheld states that the topic now includes. */
     private void release(TopicState topic, Receiver receiver) {
         Map<PartitionId, Entry> kept = waiting.getOrDefault(topic.topicId(), Map.of());
         List<PartitionId> due = kept.keySet().stream()
@@ -145,11 +113,7 @@ public final class TopicEntries {
         }
     }
 
-    /**
-     * Records of topics that nobody finished. A topic whose own record is there but cannot be read is none of these.
-     *
-     * @return entries of records whose topic does not exist
-     */
+    /** Returns the orphaned states, whose topic does not exist. A malformed topic counts as existing. */
     public List<Entry> withoutTopic() {
         List<Entry> entries = new ArrayList<>();
         waiting.forEach((topicId, kept) -> {
@@ -170,7 +134,7 @@ public final class TopicEntries {
         try {
             action.run();
         } catch (MetadataFormatException broken) {
-            onBroken.accept(broken);
+            onMalformed.accept(broken);
         }
     }
 

@@ -1,8 +1,8 @@
 /**
- * What a broker knows of the cluster, and how its conductor speaks with others: registered brokers, records with their
- * versions, calls of the coordination service, and links to other brokers. {@link
- * io.tidemark.conductor.cluster.ClusterView} is the view that all parts of the conductor share. Owned by the
- * conductor's thread.
+ * The broker's metadata cache, {@link io.tidemark.conductor.cluster.ClusterView}, and the watches, reads and
+ * connections that update it. Confined to the conductor's thread.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.conductor.cluster;

@@ -9,10 +9,9 @@ import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.TopicEntries;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerDecisions;
-import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicChange;
 import io.tidemark.controller.TopicState;
@@ -46,19 +45,21 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One term of this broker as controller: carries out what {@link ControllerCore} decides. Every write checks, in the
- * same transaction, that no later controller was elected; one partition's write never waits for another's. All topics
- * are seen by one recursive watch, listed and then followed.
+ * Executes the decisions of {@link ControllerCore} for one controller term. Every write checks the controller epoch in
+ * the same transaction, and writes for different partitions run concurrently. One recursive watch covers all topics.
  *
- * <p>{@link #close} drops the queue of decisions, the timers and the watch before anything else; what is still under
- * way then either landed while this was the controller, or conflicts. Owned by the conductor; one object per term.
+ * <p>{@link #close} first drops pending decisions, timers and the watch. A write still in flight either committed
+ * during the term or conflicts.
  */
 final class ActiveController
-        implements ControllerDecisions, BrokerLink.Office, TopicEntries.Receiver, TopicStorage.Term, AdminInboxes.Desk {
+        implements ControllerDecisions,
+                BrokerLink.Context,
+                TopicEntries.Receiver,
+                TopicStorage.Term,
+                AdminInboxes.Context {
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(2);
 
@@ -88,43 +89,32 @@ final class ActiveController
     private boolean isClosed;
     private long nowNs;
 
-    /** Something to do again later. */
     private record Retry(long atNs, Runnable action) {}
 
-    /**
-     * Takes office: lists the topics and follows them.
-     *
-     * @param self this broker in its current incarnation
-     * @param leadership the won election
-     * @param coordination the service
-     * @param conductor runs tasks on the conductor
-     * @param view the known brokers and records
-     * @param seat what else a term is given
-     */
     ActiveController(
             Replica self,
             Leadership leadership,
             Coordination coordination,
             Executor conductor,
-            ClusterView view,
-            Seat seat) {
+            ControllerContext host,
+            long nowNs) {
         this.brokerId = self.broker();
         this.incarnation = self.incarnation();
         this.leadership = leadership;
         this.coordination = coordination;
         this.calls = new CoordinationCalls(conductor);
-        this.view = view;
-        this.host = seat.host();
+        this.view = host.view();
+        this.host = host;
         this.core =
-                new ControllerCore(leadership.term(), seat.settings(), seat.random(), this, host.isDeletionAllowed());
-        this.publisher = new StatePublisher(this, seat.random());
-        this.entries = new TopicEntries(host::brokenValue);
+                new ControllerCore(leadership.term(), host.settings(), host.random(), this, host.isDeletionAllowed());
+        this.publisher = new StatePublisher(this, host.random());
+        this.entries = new TopicEntries(host::malformedValue);
         this.requests = new PendingAdminRequests(brokerId);
         this.storage = new TopicStorage(coordination, calls, leadership, this);
         this.removal = new TopicRemoval(coordination, calls, leadership, this);
         this.conductor = conductor;
-        this.backoff = new Backoff(RETRY_MIN_NS, RETRY_MAX_NS, seat.random());
-        this.nowNs = seat.nowNs();
+        this.backoff = new Backoff(RETRY_MIN_NS, RETRY_MAX_NS, host.random());
+        this.nowNs = nowNs;
         this.watch = coordination.watch(MetadataKeys.TOPICS, new WatchListener() {
             @Override
             public void onSnapshot(Listing state) {
@@ -138,21 +128,6 @@ final class ActiveController
         });
     }
 
-    /**
-     * What a term is given.
-     *
-     * @param host the conductor
-     * @param settings how it decides where there is a choice
-     * @param random chooses placements and ids, and spreads repetitions
-     * @param nowNs now
-     */
-    record Seat(ControllerContext host, ControllerSettings settings, RandomGenerator random, long nowNs) {}
-
-    /**
-     * Takes the registered brokers, as the view has them now.
-     *
-     * @param now the time
-     */
     void brokersChanged(long now) {
         nowNs = now;
         if (isClosed) {
@@ -167,13 +142,7 @@ final class ActiveController
         }
     }
 
-    /**
-     * Takes evidence that a registered process is dead.
-     *
-     * @param process the dead process
-     * @param witnesses processes that found it dead, this one among them
-     * @return false if the term has not begun; the evidence is to be given again
-     */
+    /** Reports a dead process. Returns false if the term has not started; the caller must then report it again. */
     boolean processDead(Replica process, Collection<Replica> witnesses) {
         if (isStarted && !isClosed) {
             core.onProcessDead(process, witnesses);
@@ -181,28 +150,15 @@ final class ActiveController
         return isStarted;
     }
 
-    /**
-     * Makes a change of the cluster.
-     *
-     * @param wish the change
-     * @param waitNs how long the answer may wait for the brokers of new replicas to know of them, 0 not to wait
-     * @param reply is given the result, unless the term ends before
-     * @return false if the term has not begun or too many are under way; the reply is not used then
-     */
-    boolean admin(ControllerRequest wish, long waitNs, Consumer<@Nullable AdminResult> reply) {
+    /** See {@link ControllerDriver#admin}. */
+    boolean admin(ControllerRequest request, long waitNs, Consumer<@Nullable AdminResult> reply) {
         if (!isStarted || isClosed || !requests.hasRoom()) {
             return false;
         }
-        core.admin(requests.begin(reply, nowNs, waitNs), wish);
+        core.admin(requests.begin(reply, nowNs, waitNs), request);
         return true;
     }
 
-    /**
-     * Moves connections and repetitions on.
-     *
-     * @param now the time
-     * @return count of things done
-     */
     int tick(long now) {
         nowNs = now;
         if (isClosed) {
@@ -225,20 +181,11 @@ final class ActiveController
         return count;
     }
 
-    /**
-     * Whether something waits for its time.
-     *
-     * @return true if so
-     */
     boolean isBusy() {
         return !retries.isEmpty() || requests.isBusy();
     }
 
-    /**
-     * Leaves office.
-     *
-     * @return the requests that get no answer any more
-     */
+    /** Ends the term and returns the callbacks of the unfinished admin requests. */
     List<Consumer<@Nullable AdminResult>> close() {
         isClosed = true;
         core.resign();
@@ -255,20 +202,10 @@ final class ActiveController
         return requests.close();
     }
 
-    /**
-     * The won election.
-     *
-     * @return it
-     */
     Leadership leadership() {
         return leadership;
     }
 
-    /**
-     * Whether the topics were listed and decisions are made.
-     *
-     * @return true from the first snapshot on
-     */
     boolean isStarted() {
         return isStarted;
     }
@@ -282,7 +219,7 @@ final class ActiveController
         if (areTopicsKnown) {
             return;
         }
-        // Who was told of a topic by the predecessor alone still takes it for living.
+        // The previous controller may have deleted a topic without publishing the deletion.
         List<UUID> missing = view.topics().stream()
                 .map(TopicState::topicId)
                 .filter(topicId -> !entries.has(topicId))
@@ -294,7 +231,7 @@ final class ActiveController
         });
     }
 
-    /** Decides nothing before the topics were listed and the brokers are seen as they were when this one registered. */
+    /** Starts once the topics are listed and the broker list includes this broker's current registration. */
     private void startWhenKnown() {
         KnownBroker own = view.broker(brokerId);
         boolean areBrokersFresh = own != null && own.registration().incarnation() == incarnation;
@@ -305,7 +242,7 @@ final class ActiveController
         view.topics().forEach(topic -> topics.put(topic.topicId(), topic));
         view.publish();
         core.start(view.image());
-        // Nobody refers to what a predecessor left half-made, and it can write no more.
+        // Orphans of the previous controller are unreferenced, and it is fenced.
         storage.remove(entries.withoutTopic());
         publisher.onBrokers(view.registrations(), nowNs);
         nextExpiryNs = nowNs + TopicRemoval.EXPIRY_INTERVAL_NS;
@@ -351,7 +288,7 @@ final class ActiveController
         }
     }
 
-    // What the core decides.
+    // ControllerDecisions
 
     @Override
     public void writePartition(PartitionId id, StateVersion expected, PartitionState state) {
@@ -455,7 +392,7 @@ final class ActiveController
     public void publishTopic(TopicState topic) {
         learn(topic);
         host.topicChanged(topic);
-        // It goes along with any record of the topic.
+        // Every partition state carries its topic.
         publisher.publish(new PartitionId(topic.topicId(), 0));
     }
 
@@ -470,7 +407,7 @@ final class ActiveController
     @Override
     public void askLogEnd(PartitionId id, Replica replica) {
         if (replica.broker() == brokerId) {
-            // The core goes on deciding at this moment; it takes the answer afterwards, like any other.
+            // Deferred, because the core is not reentrant.
             conductor.execute(() -> host.logEnd(id).ifPresent(end -> logEnd(id, replica, end)));
         } else {
             publisher.askLogEnd(id, replica.broker());
@@ -489,11 +426,11 @@ final class ActiveController
         requests.reply(requestId, result);
     }
 
-    // What the storage of topics and the inboxes need.
+    // TopicStorage.Term and AdminInboxes.Context
 
     @Override
-    public boolean submit(ControllerRequest wish, Consumer<@Nullable AdminResult> reply) {
-        return admin(wish, 0, reply);
+    public boolean submit(ControllerRequest request, Consumer<@Nullable AdminResult> reply) {
+        return admin(request, 0, reply);
     }
 
     @Override
@@ -521,7 +458,7 @@ final class ActiveController
         retries.add(new Retry(nowNs + backoff.nextNs(), action));
     }
 
-    // What the links share.
+    // BrokerLink.Context
 
     @Override
     public Transport transport() {
@@ -529,8 +466,8 @@ final class ActiveController
     }
 
     @Override
-    public Handshakes hellos() {
-        return host.hellos();
+    public Handshakes handshakes() {
+        return host.handshakes();
     }
 
     @Override
@@ -561,7 +498,7 @@ final class ActiveController
     }
 
     @Override
-    public void taken(int broker, List<VersionedRecord> records, List<UUID> deleted) {
-        requests.taken(broker, records, deleted);
+    public void acknowledged(int broker, List<VersionedRecord> records, List<UUID> deleted) {
+        requests.acknowledged(broker, records, deleted);
     }
 }

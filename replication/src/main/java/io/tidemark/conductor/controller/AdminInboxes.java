@@ -26,81 +26,46 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys below {@code /admin} that a person may write by hand: reassignments and elections of preferred leaders. Each
- * is turned into wishes about single partitions, and deleted once all of them have ended: what is under way then stands
- * in the records alone. What cannot be read, or is refused, is reported, and holds up nothing else.
+ * Handles the reassignments and preferred leader elections that an operator writes under {@code /admin}, for one term.
+ * A key is deleted once all its entries are handled; progress is then tracked in the partition states. Invalid entries
+ * are logged and do not block the others.
  *
- * <p>Deleted is the version that was taken: if it is replaced meanwhile, the new one is taken too. A controller that is
- * lost in between leaves the key to the next one, for which the finished part is nothing to do. One watch, whatever is
- * in it. Owned by the conductor; one object per term.
+ * <p>The delete is conditional, so a value that was replaced meanwhile is handled too. After a failover the next
+ * controller repeats the request, which is idempotent.
  */
 final class AdminInboxes {
-    /** What an inbox needs from the controller's office, and what it tells it. */
-    interface Desk {
-        /**
-         * Makes a change.
-         *
-         * @param wish the change
-         * @param reply is given the result; null if the term ended before
-         * @return false if too many are under way; the reply is not used then
-         */
-        boolean submit(ControllerRequest wish, Consumer<@Nullable AdminResult> reply);
+    /** The controller term that executes the requests. */
+    interface Context {
+        /** Submits a request; returns false if too many are pending. The result is null if the term ends first. */
+        boolean submit(ControllerRequest request, Consumer<@Nullable AdminResult> reply);
 
-        /**
-         * Runs something again after a pause.
-         *
-         * @param action what to do
-         */
+        /** Runs an action after a backoff. */
         void later(Runnable action);
 
-        /**
-         * The term is over.
-         *
-         * @param reason for the log
-         */
         void superseded(String reason);
 
-        /**
-         * A call failed and is tried again.
-         *
-         * @param cause why
-         */
         void attemptFailed(Throwable cause);
 
-        /**
-         * Something in an inbox is not done.
-         *
-         * @param key the inbox
-         * @param reason what, where, what to do
-         */
         void inboxRejected(Key key, String reason);
     }
 
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final Leadership leadership;
-    private final Desk desk;
+    private final Context context;
     private final Watch watch;
     private final Map<Key, Version> taken = new HashMap<>();
     private boolean isClosed;
 
-    /**
-     * Begins to watch.
-     *
-     * @param coordination the service
-     * @param conductor runs tasks on the conductor
-     * @param leadership the term, which every write checks
-     * @param desk the controller's office
-     */
-    AdminInboxes(Coordination coordination, Executor conductor, Leadership leadership, Desk desk) {
+    AdminInboxes(Coordination coordination, Executor conductor, Leadership leadership, Context context) {
         this.coordination = coordination;
         this.calls = new CoordinationCalls(conductor);
         this.leadership = leadership;
-        this.desk = desk;
+        this.context = context;
         this.watch = coordination.watch(MetadataKeys.ADMIN, new WatchListener() {
             @Override
             public void onSnapshot(Listing state) {
-                conductor.execute(() -> state.entries().forEach(AdminInboxes.this::take));
+                conductor.execute(() -> state.entries().forEach(AdminInboxes.this::handle));
             }
 
             @Override
@@ -108,7 +73,7 @@ final class AdminInboxes {
                 conductor.execute(() -> {
                     for (Change change : changes) {
                         if (change instanceof Change.Put put) {
-                            take(put.entry());
+                            handle(put.entry());
                         }
                     }
                 });
@@ -116,13 +81,12 @@ final class AdminInboxes {
         });
     }
 
-    /** Ends the watch; what is under way is left to the next controller. */
     void close() {
         isClosed = true;
         watch.close();
     }
 
-    private void take(Entry entry) {
+    private void handle(Entry entry) {
         boolean isInbox = entry.key().equals(MetadataKeys.REASSIGN_PARTITIONS)
                 || entry.key().equals(MetadataKeys.PREFERRED_REPLICA_ELECTION);
         if (isClosed || !isInbox || entry.version().equals(taken.put(entry.key(), entry.version()))) {
@@ -134,11 +98,11 @@ final class AdminInboxes {
                     ? AdminInboxJson.reassignments(entry.key().path(), entry.value())
                     : AdminInboxJson.elections(entry.key().path(), entry.value());
         } catch (MetadataFormatException broken) {
-            desk.inboxRejected(entry.key(), String.valueOf(broken.getMessage()));
+            context.inboxRejected(entry.key(), String.valueOf(broken.getMessage()));
             delete(entry);
             return;
         }
-        content.problems().forEach(problem -> desk.inboxRejected(entry.key(), problem));
+        content.problems().forEach(problem -> context.inboxRejected(entry.key(), problem));
         submit(entry, content);
     }
 
@@ -151,14 +115,14 @@ final class AdminInboxes {
             delete(entry);
             return;
         }
-        boolean isTaken = desk.submit(content.changes(), result -> {
+        boolean isTaken = context.submit(content.changes(), result -> {
             if (result != null) {
                 report(entry.key(), result);
                 delete(entry);
             }
         });
         if (!isTaken) {
-            desk.later(() -> submit(entry, content));
+            context.later(() -> submit(entry, content));
         }
     }
 
@@ -168,11 +132,11 @@ final class AdminInboxes {
                 boolean isMet = one.outcome() == PartitionResult.Outcome.DONE
                         || one.outcome() == PartitionResult.Outcome.NO_CHANGE;
                 if (!isMet) {
-                    desk.inboxRejected(key, one.message());
+                    context.inboxRejected(key, one.message());
                 }
             }
         } else if (result instanceof AdminResult.Rejected rejected) {
-            desk.inboxRejected(key, rejected.message());
+            context.inboxRejected(key, rejected.message());
         }
     }
 
@@ -187,13 +151,13 @@ final class AdminInboxes {
                 coordination.commit(txn),
                 result -> {
                     if (!isClosed && result instanceof TxnResult.Conflict conflict && conflict.opIndex() > 0) {
-                        desk.superseded("an inbox found a later controller epoch: key=" + entry.key());
+                        context.superseded("an inbox found a later controller epoch: key=" + entry.key());
                     }
                 },
                 failure -> {
                     if (!isClosed) {
-                        desk.attemptFailed(failure);
-                        desk.later(() -> delete(entry));
+                        context.attemptFailed(failure);
+                        context.later(() -> delete(entry));
                     }
                 });
     }

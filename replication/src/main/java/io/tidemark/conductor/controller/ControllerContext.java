@@ -1,7 +1,9 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.VersionedRecord;
+import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Key;
@@ -10,100 +12,47 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Transport;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.random.RandomGenerator;
 
-/** What a term of a controller needs from its conductor, and what it tells it. Called on the conductor. */
+/** The conductor's services and callbacks for the active controller. Called on the conductor's thread. */
 public interface ControllerContext {
-    /**
-     * The network.
-     *
-     * @return the conductor's transport
-     */
+    ClusterView view();
+
+    ControllerSettings settings();
+
+    RandomGenerator random();
+
     Transport transport();
 
-    /**
-     * How this broker presents itself.
-     *
-     * @return its Hellos
-     */
-    Handshakes hellos();
+    Handshakes handshakes();
 
-    /**
-     * A record was written or seen.
-     *
-     * @param record the record, maybe not newer than the known one
-     */
+    /** A partition state was written or read; it may be stale. */
     void recordSeen(VersionedRecord record);
 
-    /**
-     * The term is over.
-     *
-     * @param reason for the log
-     */
+    /** The term is over. */
     void superseded(String reason);
 
-    /**
-     * The connection with a broker broke or could not be made.
-     *
-     * @param broker its id
-     * @param incarnation its registration number
-     */
+    /** The connection with a broker broke or could not be made. */
     void linkLost(int broker, long incarnation);
 
-    /**
-     * A value cannot be read; it is passed over.
-     *
-     * @param broken names the key
-     */
-    void brokenValue(MetadataFormatException broken);
+    /** Reports a malformed value, which is skipped. */
+    void malformedValue(MetadataFormatException broken);
 
-    /**
-     * A call failed and is tried again.
-     *
-     * @param cause why
-     */
+    /** Reports a failed call that will be retried. */
     void attemptFailed(Throwable cause);
 
-    /**
-     * A topic is configured anew.
-     *
-     * @param topic the topic
-     */
     void topicChanged(TopicState topic);
 
-    /**
-     * A topic was deleted.
-     *
-     * @param topicId its id
-     */
     void topicDeleted(UUID topicId);
 
-    /**
-     * Whether topics may be deleted.
-     *
-     * @return as this broker is configured
-     */
     boolean isDeletionAllowed();
 
-    /**
-     * The time of day.
-     *
-     * @return milliseconds since 1970
-     */
+    /** Returns the wall-clock time in epoch milliseconds. */
     long nowMs();
 
-    /**
-     * Something that a person left in an inbox is not done.
-     *
-     * @param key the inbox
-     * @param reason what, where, what to do
-     */
+    /** Reports a rejected request that an operator wrote under {@code /admin}. */
     void inboxRejected(Key key, String reason);
 
-    /**
-     * Where the log of one of this broker's replicas ends.
-     *
-     * @param id the partition
-     * @return empty if the log is not open, or has failed
-     */
+    /** Returns the end of a local log; empty if it is not open or has failed. */
     Optional<LogEnd> logEnd(PartitionId id);
 }

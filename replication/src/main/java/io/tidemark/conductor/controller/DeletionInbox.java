@@ -18,68 +18,58 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * Takes the wishes for deletions that somebody wrote below {@code /admin/delete_topics}: the name of the key is that of
- * the topic, its value does not matter. A key goes when its topic is gone, or with a warning when it is not there or
- * must not be deleted. What a predecessor left is found when the term begins. Owned by the conductor; one object per
- * term.
+ * Handles the deletion requests under {@code /admin/delete_topics} for one term, including those left by earlier terms.
+ * The key names the topic and its value is ignored. The key is removed after the deletion, or with a warning if the
+ * topic is unknown or deletion is disabled.
  */
 final class DeletionInbox {
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final Leadership leadership;
-    private final ActiveController office;
+    private final ActiveController controller;
     private final ControllerContext host;
     private final Watch watch;
 
-    /**
-     * Begins to look, when the office has begun to decide.
-     *
-     * @param coordination the service
-     * @param conductor runs tasks on the conductor
-     * @param leadership guards every write
-     * @param office the term, which decides
-     * @param host is told of wishes that are not met
-     */
     DeletionInbox(
             Coordination coordination,
             Executor conductor,
             Leadership leadership,
-            ActiveController office,
+            ActiveController controller,
             ControllerContext host) {
         this.coordination = coordination;
         this.calls = new CoordinationCalls(conductor);
         this.leadership = leadership;
-        this.office = office;
+        this.controller = controller;
         this.host = host;
         this.watch = coordination.watch(MetadataKeys.DELETE_TOPICS, new WatchListener() {
             @Override
             public void onSnapshot(Listing state) {
-                conductor.execute(() -> state.entries().forEach(DeletionInbox.this::take));
+                conductor.execute(() -> state.entries().forEach(DeletionInbox.this::handle));
             }
 
             @Override
             public void onChanges(List<Change> changes, long revision) {
                 for (Change change : changes) {
                     if (change instanceof Change.Put written) {
-                        conductor.execute(() -> take(written.entry()));
+                        conductor.execute(() -> handle(written.entry()));
                     }
                 }
             }
         });
     }
 
-    private void take(Entry entry) {
+    private void handle(Entry entry) {
         Optional<String> topic = MetadataKeys.deleteTopicOf(entry.key());
-        if (office.isOver() || topic.isEmpty()) {
+        if (controller.isOver() || topic.isEmpty()) {
             return;
         }
         String name = topic.get();
-        boolean isTaken = office.admin(new DeleteTopic(name, Optional.empty()), 0, result -> {
-            if (office.isOver() || result == null) {
+        boolean isTaken = controller.admin(new DeleteTopic(name, Optional.empty()), 0, result -> {
+            if (controller.isOver() || result == null) {
                 return;
             }
             if (result instanceof AdminResult.Busy) {
-                office.later(() -> take(entry));
+                controller.later(() -> handle(entry));
                 return;
             }
             if (result instanceof AdminResult.Rejected rejected) {
@@ -90,11 +80,11 @@ final class DeletionInbox {
             remove(entry);
         });
         if (!isTaken) {
-            office.later(() -> take(entry));
+            controller.later(() -> handle(entry));
         }
     }
 
-    /** A key that was written anew meanwhile is a new wish, which the watch brings. */
+    /** A key that was rewritten meanwhile is a new request, which the watch delivers. */
     private void remove(Entry entry) {
         Txn txn = leadership
                 .guard(Txn.builder().delete(entry.key(), entry.version()))
@@ -102,19 +92,20 @@ final class DeletionInbox {
         calls.then(
                 coordination.commit(txn),
                 result -> {
-                    if (!office.isOver() && result instanceof TxnResult.Conflict conflict && conflict.opIndex() > 0) {
-                        office.superseded("the removal of a wish found a later controller epoch");
+                    if (!controller.isOver()
+                            && result instanceof TxnResult.Conflict conflict
+                            && conflict.opIndex() > 0) {
+                        controller.superseded("removing a deletion request found a later controller epoch");
                     }
                 },
                 failure -> {
-                    if (!office.isOver()) {
-                        office.attemptFailed(failure);
-                        office.later(() -> remove(entry));
+                    if (!controller.isOver()) {
+                        controller.attemptFailed(failure);
+                        controller.later(() -> remove(entry));
                     }
                 });
     }
 
-    /** Looks no more. */
     void close() {
         watch.close();
     }

@@ -13,12 +13,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The requests for changes that are under way in a term, and the brokers that their answers wait for. Owned by the
- * conductor; one object per term.
- */
+/** Tracks a term's admin requests and the broker acknowledgements that their replies wait for. */
 final class PendingAdminRequests {
-    /** Requests that may be under way. */
     static final int REQUESTS_MAX = 256;
 
     private final int brokerId;
@@ -27,12 +23,11 @@ final class PendingAdminRequests {
     private long lastRequestId;
     private long nowNs;
 
-    /** A request that is under way. */
     private static final class Request {
         private final Consumer<@Nullable AdminResult> reply;
         private final long deadlineNs;
         private ReplicaReplies.@Nullable Wait wait;
-        private String late = "";
+        private String timedOut = "";
 
         private Request(Consumer<@Nullable AdminResult> reply, long deadlineNs) {
             this.reply = reply;
@@ -40,32 +35,15 @@ final class PendingAdminRequests {
         }
     }
 
-    /**
-     * Begins with nothing under way.
-     *
-     * @param brokerId this broker, which needs no message
-     */
     PendingAdminRequests(int brokerId) {
         this.brokerId = brokerId;
     }
 
-    /**
-     * Whether one more request may be under way.
-     *
-     * @return false at the limit
-     */
     boolean hasRoom() {
         return requests.size() < REQUESTS_MAX;
     }
 
-    /**
-     * Begins a request.
-     *
-     * @param reply is given the result, unless the term ends before
-     * @param now the time
-     * @param waitNs how long the answer may wait for brokers, 0 not to wait
-     * @return its number
-     */
+    /** Adds a request and returns its id. The reply waits up to {@code waitNs} for brokers. */
     long begin(Consumer<@Nullable AdminResult> reply, long now, long waitNs) {
         nowNs = now;
         long requestId = ++lastRequestId;
@@ -73,36 +51,25 @@ final class PendingAdminRequests {
         return requestId;
     }
 
-    /**
-     * Has the answer to a request wait for the brokers of new replicas.
-     *
-     * @param requestId the request
-     * @param change the new partitions, not stored yet
-     */
+    /** Makes the reply wait for the brokers of the new replicas. Must be called before the change is stored. */
     void awaitReplicas(long requestId, TopicChange change) {
         Request request = requests.get(requestId);
         if (request != null) {
             request.wait = replies.listen(change, brokerId);
-            request.late = "the topic is stored, but not every broker with a replica has answered in the time allowed: "
-                    + named(change.topic());
+            request.timedOut = "the topic is stored, but not every broker with a replica acknowledged it before the "
+                    + "timeout: " + named(change.topic());
         }
     }
 
-    /**
-     * Has the answer to a request wait for the brokers to know of a deletion.
-     *
-     * @param requestId the request
-     * @param topic the topic that is about to be deleted
-     * @param registered brokers that are there; those that leave meanwhile are not waited for
-     */
+    /** Makes the reply wait until each registered broker has acknowledged the deletion or left. */
     void awaitDeletion(long requestId, TopicState topic, Set<Integer> registered) {
         Request request = requests.get(requestId);
         if (request != null) {
             Set<Integer> others = new TreeSet<>(registered);
             others.remove(brokerId);
             request.wait = replies.listen(topic.topicId(), others);
-            request.late =
-                    "the topic is deleted, but not every broker has answered in the time allowed: " + named(topic);
+            request.timedOut =
+                    "the topic is deleted, but not every broker acknowledged it before the timeout: " + named(topic);
         }
     }
 
@@ -110,12 +77,6 @@ final class PendingAdminRequests {
         return "topic=" + topic.name() + ", topicId=" + topic.topicId();
     }
 
-    /**
-     * Answers a request, now or when the brokers have answered.
-     *
-     * @param requestId the request
-     * @param result how it ended
-     */
     void reply(long requestId, AdminResult result) {
         Request request = requests.get(requestId);
         if (request == null) {
@@ -125,7 +86,7 @@ final class PendingAdminRequests {
         if (wait != null && result instanceof AdminResult.Done done && request.deadlineNs - nowNs > 0) {
             replies.await(wait, request.deadlineNs, missing -> {
                 if (requests.remove(requestId) != null) {
-                    request.reply.accept(missing.isEmpty() ? result : late(request, done, missing));
+                    request.reply.accept(missing.isEmpty() ? result : timedOut(request, done, missing));
                 }
             });
             return;
@@ -137,63 +98,36 @@ final class PendingAdminRequests {
         request.reply.accept(result);
     }
 
-    private static AdminResult late(Request request, AdminResult.Done done, Set<Integer> missing) {
+    private static AdminResult timedOut(Request request, AdminResult.Done done, Set<Integer> missing) {
         return new AdminResult.Unanswered(
                 done.topic(),
-                request.late + ", withoutAnswer=" + missing
-                        + "; they learn of it when they can be reached, check that they run");
+                request.timedOut + ", pendingBrokers=" + missing
+                        + "; they apply the change once they are reachable; check that they are running");
     }
 
-    /**
-     * Takes a broker's answer.
-     *
-     * @param broker its id
-     * @param records what it has now
-     * @param deleted topics of which it knows now that they are deleted
-     */
-    void taken(int broker, List<VersionedRecord> records, List<UUID> deleted) {
-        replies.taken(broker, records);
-        replies.takenDeletions(broker, deleted);
+    void acknowledged(int broker, List<VersionedRecord> records, List<UUID> deleted) {
+        replies.acknowledged(broker, records);
+        replies.deletionsAcknowledged(broker, deleted);
     }
 
-    /**
-     * Takes the registered brokers.
-     *
-     * @param registered their ids
-     */
     void brokersChanged(Set<Integer> registered) {
         replies.brokersChanged(registered);
     }
 
-    /**
-     * Answers what has waited long enough.
-     *
-     * @param now the time
-     * @return count of things done
-     */
     int tick(long now) {
         nowNs = now;
         return replies.tick(now);
     }
 
-    /**
-     * Whether an answer waits.
-     *
-     * @return true if so
-     */
     boolean isBusy() {
         return replies.isBusy();
     }
 
-    /**
-     * Ends all requests without an answer.
-     *
-     * @return who waits for one
-     */
+    /** Drops all requests and returns their callbacks. */
     List<Consumer<@Nullable AdminResult>> close() {
-        List<Consumer<@Nullable AdminResult>> unanswered =
+        List<Consumer<@Nullable AdminResult>> pending =
                 requests.values().stream().map(request -> request.reply).toList();
         requests.clear();
-        return unanswered;
+        return pending;
     }
 }

@@ -14,27 +14,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits until every replica of new partitions has its record: until its broker has answered the controller's message,
- * for the very topic id and in the leader epoch of the creation or a later one. It listens from before the records are
- * stored: the watch may show them, and a broker may answer, before the controller hears that its write is done.
- * Owned by the conductor; one object per term.
+ * Waits for brokers to acknowledge new partitions or a deletion, matched by topic id. Listening starts before the
+ * write, because the watch and a broker's acknowledgement can both precede its result.
  */
 final class ReplicaReplies {
-    /** Instead of a partition: the whole topic is deleted. */
+    /** The partition number that represents a topic deletion. */
     private static final int DELETION = -1;
 
     private final List<Wait> waits = new ArrayList<>();
 
-    /** Begins with nothing to wait for. */
-    ReplicaReplies() {}
-
-    /**
-     * Begins to listen for the answers.
-     *
-     * @param change the new partitions, not stored yet
-     * @param own this broker, which needs no message
-     * @return the wait, to be handed to {@link #await} or {@link #forget}
-     */
+    /** Starts collecting acknowledgements. Pass the result to {@link #await} or {@link #forget}. */
     Wait listen(TopicChange change, int own) {
         Set<Expected> missing = new HashSet<>();
         for (int i = 0; i < change.partitions().size(); i++) {
@@ -50,13 +39,6 @@ final class ReplicaReplies {
         return wait;
     }
 
-    /**
-     * Begins to listen for brokers that know of a deletion.
-     *
-     * @param topicId the topic, not deleted yet
-     * @param brokers who must answer
-     * @return the wait, to be handed to {@link #await} or {@link #forget}
-     */
     Wait listen(UUID topicId, Set<Integer> brokers) {
         Set<Expected> missing = new HashSet<>();
         brokers.forEach(broker -> missing.add(new Expected(broker, topicId, DELETION)));
@@ -65,57 +47,30 @@ final class ReplicaReplies {
         return wait;
     }
 
-    /**
-     * Takes a broker's answer about deletions.
-     *
-     * @param broker its id
-     * @param topicIds what it knows to be deleted now
-     */
-    void takenDeletions(int broker, List<UUID> topicIds) {
+    void deletionsAcknowledged(int broker, List<UUID> topicIds) {
         for (Wait wait : waits) {
             topicIds.forEach(topicId -> wait.missing.remove(new Expected(broker, topicId, DELETION)));
         }
     }
 
-    /**
-     * Takes the registered brokers. One that has left reads of deletions when it returns, and is not waited for.
-     *
-     * @param registered their ids
-     */
+    /** Stops waiting for deletions on brokers that have left; they read the tombstones when they return. */
     void brokersChanged(Set<Integer> registered) {
         for (Wait wait : waits) {
             wait.missing.removeIf(expected -> expected.partition == DELETION && !registered.contains(expected.broker));
         }
     }
 
-    /**
-     * Begins to wait for the answers that have not come yet.
-     *
-     * @param wait what was listened for
-     * @param deadlineNs when the waiting ends
-     * @param onEnd is given the brokers that have not answered, in order; none if all have
-     */
+    /** Calls {@code onEnd} with the missing brokers, once there are none or the deadline has passed. */
     void await(Wait wait, long deadlineNs, Consumer<Set<Integer>> onEnd) {
         wait.deadlineNs = deadlineNs;
         wait.onEnd = onEnd;
     }
 
-    /**
-     * Ends the listening: nobody will wait.
-     *
-     * @param wait what was listened for
-     */
     void forget(Wait wait) {
         waits.remove(wait);
     }
 
-    /**
-     * Takes a broker's answer.
-     *
-     * @param broker its id
-     * @param records what it has now
-     */
-    void taken(int broker, List<VersionedRecord> records) {
+    void acknowledged(int broker, List<VersionedRecord> records) {
         for (Wait wait : waits) {
             for (VersionedRecord record : records) {
                 wait.missing.remove(
@@ -124,12 +79,6 @@ final class ReplicaReplies {
         }
     }
 
-    /**
-     * Ends the waits that have all answers or no time left.
-     *
-     * @param nowNs now
-     * @return count of ended waits
-     */
     int tick(long nowNs) {
         List<Wait> ended = waits.stream()
                 .filter(wait -> wait.onEnd != null && (wait.missing.isEmpty() || wait.deadlineNs - nowNs <= 0))
@@ -139,19 +88,13 @@ final class ReplicaReplies {
         return ended.size();
     }
 
-    /**
-     * Whether somebody waits.
-     *
-     * @return true if so
-     */
     boolean isBusy() {
         return waits.stream().anyMatch(wait -> wait.onEnd != null);
     }
 
-    /** A replica, or for {@link #DELETION} a broker, that must answer. */
     private record Expected(int broker, UUID topicId, int partition) {}
 
-    /** The answers to one change. */
+    /** The acknowledgements that one change still needs. */
     static final class Wait {
         private final Set<Expected> missing;
         private long deadlineNs;

@@ -23,33 +23,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Deletes topics from the coordination service. The first transaction decides: the topic's own record says that the
- * name is free, and its tombstone comes. From then on nobody sees the topic, its name is free, and its id is known to
- * be dead for ever. The records of its partitions go afterwards, as many at a time as a transaction takes; if the
- * controller ends in between, the next one finds records without a topic and removes them. Every transaction checks
- * that this is still the controller, and is preceded by a read, so that an outcome that is not known needs no special
- * care.
+ * Deletes topics from the coordination store. The first transaction is the commit point: it frees the name and writes
+ * the tombstone. Partition states are then removed in batches; after a failover the next controller removes the rest as
+ * orphans. Every transaction checks the controller epoch and follows a read, so an unknown outcome is simply retried.
  *
- * <p>Tombstones go when every broker had days to return, and with each the key of the name, if no other topic has it.
- * Owned by the conductor; one object per term.
+ * <p>An expired tombstone is removed together with the key of its name, unless another topic uses it.
  */
 final class TopicRemoval {
-    /** How long a tombstone is kept. Who is away for longer keeps the data, set aside. */
+    /** A broker that is offline for longer quarantines the topic's logs instead of deleting them. */
     static final long TOMBSTONE_KEPT_MS = TimeUnit.DAYS.toMillis(7);
 
-    /** Time between two looks for old tombstones. */
     static final long EXPIRY_INTERVAL_NS = TimeUnit.HOURS.toNanos(1);
 
-    /** What becomes of a deletion. */
+    /** Receives the result. A failed deletion has changed nothing. */
     interface Outcome {
-        /** The tombstone is stored, and the topic's own record is gone. */
         void deleted();
 
-        /**
-         * Nothing was changed.
-         *
-         * @param reason what, where, what to do
-         */
         void notDeleted(String reason);
     }
 
@@ -58,14 +47,6 @@ final class TopicRemoval {
     private final Leadership leadership;
     private final TopicStorage.Term term;
 
-    /**
-     * Prepares the removals of a term.
-     *
-     * @param coordination the service
-     * @param calls continues its calls on the conductor
-     * @param leadership guards every write
-     * @param term the term
-     */
     TopicRemoval(Coordination coordination, CoordinationCalls calls, Leadership leadership, TopicStorage.Term term) {
         this.coordination = coordination;
         this.calls = calls;
@@ -73,13 +54,7 @@ final class TopicRemoval {
         this.term = term;
     }
 
-    /**
-     * Deletes a topic.
-     *
-     * @param topic the topic
-     * @param nowMs the time that the tombstone is to state
-     * @param outcome is told as soon as the deletion is certain, unless the term ends before
-     */
+    /** Deletes a topic and reports the outcome once it is certain, unless the term ends first. */
     void delete(TopicState topic, long nowMs, Outcome outcome) {
         Key topicKey = MetadataKeys.topic(topic.name());
         Key tombstoneKey = MetadataKeys.tombstone(topic.topicId());
@@ -108,18 +83,13 @@ final class TopicRemoval {
                                 tombstoneKey, MetadataJson.encode(new Tombstone(topic.topicId(), topic.name(), nowMs)));
                     }
                     int guard = (own.isPresent() ? 1 : 0) + (isMarked ? 0 : 1);
-                    // Whatever the outcome: the next round finds it.
+                    // The next round reads the outcome.
                     commit(txn, guard, again, again);
                 },
                 again);
     }
 
-    /**
-     * Finds out which topics a predecessor has deleted without telling anybody.
-     *
-     * @param missing topics that are known here and are not stored
-     * @param then is given those of them that have a tombstone, unless the term ends before
-     */
+    /** Passes on those of the missing topics that have a tombstone, unless the term ends first. */
     void findDeleted(List<UUID> missing, Consumer<List<UUID>> then) {
         if (missing.isEmpty()) {
             then.accept(missing);
@@ -146,7 +116,7 @@ final class TopicRemoval {
                         .equals(topic.topicId());
     }
 
-    /** Also looks behind the last partition: an addition may have stored some before it was given up. */
+    /** Also checks beyond the last partition, where an abandoned addition may have left states. */
     private void removePartitions(TopicState topic, int first) {
         List<Key> keys = new ArrayList<>();
         for (int i = 0; i < TopicStorage.PARTITIONS_PER_TXN; i++) {
@@ -162,7 +132,7 @@ final class TopicRemoval {
                     if (!present.isEmpty()) {
                         Txn.Builder txn = Txn.builder();
                         present.forEach(entry -> txn.delete(entry.key(), entry.version()));
-                        // A leader that does not know yet may have changed one meanwhile: the next round finds that.
+                        // A leader that is unaware of the deletion may cause a conflict; the next round retries.
                         commit(txn, present.size(), again, again);
                     } else if (next < topic.partitions()) {
                         removePartitions(topic, next);
@@ -171,11 +141,6 @@ final class TopicRemoval {
                 again);
     }
 
-    /**
-     * Removes tombstones that are old enough.
-     *
-     * @param nowMs the time
-     */
     void expireTombstones(long nowMs) {
         calls.then(
                 coordination.list(MetadataKeys.TOMBSTONES, ReadMode.LINEARIZABLE),
@@ -194,7 +159,7 @@ final class TopicRemoval {
         try {
             tombstone = MetadataJson.decodeTombstone(entry.key().path(), entry.value());
         } catch (MetadataFormatException unreadable) {
-            // Kept: the key alone says that the topic is deleted.
+            // Keep it: the key alone marks the topic as deleted.
             term.attemptFailed(unreadable);
             return;
         }
@@ -208,7 +173,7 @@ final class TopicRemoval {
                     Txn.Builder txn = Txn.builder().delete(entry.key(), entry.version());
                     Optional<Entry> free = found.get(0).filter(name -> MetadataJson.isNoTopic(name.value()));
                     free.ifPresent(name -> txn.delete(nameKey, name.version()));
-                    // What conflicts or fails is found again in an hour.
+                    // The next expiry pass retries after a conflict or failure.
                     commit(txn, free.isPresent() ? 2 : 1, () -> {}, () -> {});
                 },
                 () -> {});

@@ -26,68 +26,36 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores topics with their new partitions, and removes what a broken attempt left. A topic may need more partitions
- * than fit into one transaction, so its own record goes into the last one: until then nobody sees any of it. Every
- * transaction checks that this is still the controller.
+ * Stores topics with their new partitions, and cleans up after failed attempts. A large topic needs several
+ * transactions, so the topic key is written in the last one, which makes everything visible at once. Every transaction
+ * checks the controller epoch.
  *
- * <p>Before each transaction its keys are read, and only what is missing or different is written. So an outcome that
- * is not known needs no special care: the next round finds what landed, and an attempt that is still on its way
- * conflicts with the round, or the round with it. If the controller ends in the middle, the next one finds records
- * without a topic and removes them, or partitions above the number that their topic has, which the next attempt
- * replaces.
- *
- * <p>Owned by the conductor; one object per term.
+ * <p>Each round reads its keys and writes only the differences, so an unknown outcome is simply retried: a delayed
+ * attempt and its retry conflict with each other. After a failover the next controller removes orphaned states, and the
+ * next addition overwrites those beyond the partition count.
  */
 final class TopicStorage {
-    /** Partitions of one transaction; it has two more operations, and a back end takes 100. */
+    /** A back end allows 100 operations, and the topic key and epoch check need two. */
     static final int PARTITIONS_PER_TXN = 96;
 
-    /** What the storage needs of the term. */
+    /** The controller term; all work stops when it ends. */
     interface Term {
-        /**
-         * Whether the term is over; nothing more is done then.
-         *
-         * @return true once and for all
-         */
         boolean isOver();
 
-        /**
-         * A later controller was found.
-         *
-         * @param reason for the log
-         */
         void superseded(String reason);
 
-        /**
-         * A call failed and is tried again.
-         *
-         * @param cause why
-         */
         void attemptFailed(Throwable cause);
 
-        /**
-         * Has something done again after a while.
-         *
-         * @param action what
-         */
+        /** Runs an action after a backoff. */
         void later(Runnable action);
     }
 
-    /** What becomes of a change. */
+    /** Receives the result of a change. */
     interface Outcome {
-        /**
-         * All of it is stored.
-         *
-         * @param partitions the new partitions' records as they are stored, in order
-         */
+        /** Reports success, with the stored states in partition order. */
         void stored(List<VersionedState> partitions);
 
-        /**
-         * The topic's record is not what the change was made from, or the service cannot take the change; a new topic
-         * leaves nothing behind.
-         *
-         * @param reason what the service cannot take, empty if the record is the reason
-         */
+        /** Reports failure. The reason is empty if the topic changed concurrently. A new topic leaves no keys. */
         void notStored(Optional<String> reason);
     }
 
@@ -96,14 +64,6 @@ final class TopicStorage {
     private final Leadership leadership;
     private final Term term;
 
-    /**
-     * Prepares the storage of a term.
-     *
-     * @param coordination the service
-     * @param calls continues its calls on the conductor
-     * @param leadership guards every write
-     * @param term the term
-     */
     TopicStorage(Coordination coordination, CoordinationCalls calls, Leadership leadership, Term term) {
         this.coordination = coordination;
         this.calls = calls;
@@ -111,21 +71,12 @@ final class TopicStorage {
         this.term = term;
     }
 
-    /**
-     * Stores a topic with its new partitions.
-     *
-     * @param change what to store
-     * @param outcome is told the end, unless the term ends before
-     */
+    /** Stores a change and reports the outcome, unless the term ends first. */
     void store(TopicChange change, Outcome outcome) {
         new Job(change, outcome).round();
     }
 
-    /**
-     * Removes keys that nobody refers to, also those that a leader changes until it learns that its topic is gone.
-     *
-     * @param entries the keys with their versions
-     */
+    /** Removes orphaned keys, even if a leader that is unaware of the deletion keeps updating them. */
     void remove(List<Entry> entries) {
         for (int from = 0; from < entries.size(); from += PARTITIONS_PER_TXN) {
             removeSome(entries.subList(from, Math.min(entries.size(), from + PARTITIONS_PER_TXN)));
@@ -179,10 +130,8 @@ final class TopicStorage {
         return coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture();
     }
 
-    /** What a round found. */
     private record Found(Optional<Entry> topic, List<Optional<Entry>> partitions) {}
 
-    /** One change, until it is stored or given up. */
     private final class Job {
         private final TopicChange change;
         private final TopicState topic;
@@ -246,7 +195,7 @@ final class TopicStorage {
                         .map(entry -> MetadataJson.decodeTopic(entry.key().path(), entry.value()))
                         .orElse(null);
                 if (topic.equals(present)) {
-                    landed(found);
+                    committed(found);
                     return;
                 }
             } catch (MetadataFormatException broken) {
@@ -256,16 +205,16 @@ final class TopicStorage {
             if (isBasis(present)) {
                 write(found);
             } else {
-                giveUp(found, Optional.empty());
+                abandon(found, Optional.empty());
             }
         }
 
-        /** The last transaction is stored; what leaders changed since then is what counts. */
-        private void landed(Found found) {
+        /** The last transaction has committed. Uses the stored states, which leaders may have changed since. */
+        private void committed(Found found) {
             for (int i = 0; i < count(); i++) {
                 if (found.partitions.get(i).isEmpty()) {
-                    outcome.notStored(Optional.of("the record of a partition is missing: key=" + key(done + i)
-                            + "; somebody deleted it, delete the topic and create it again"));
+                    outcome.notStored(Optional.of("a partition state is missing: key=" + key(done + i)
+                            + "; it was deleted externally; delete the topic and create it again"));
                     return;
                 }
             }
@@ -273,7 +222,7 @@ final class TopicStorage {
             finish();
         }
 
-        /** Whether a stored topic is what the change was made from. */
+        /** Returns whether the change is based on the stored topic. */
         private boolean isBasis(@Nullable TopicState present) {
             if (change.isNew()) {
                 return present == null;
@@ -320,7 +269,7 @@ final class TopicStorage {
                         result -> replied(found, written, guard, result),
                         this::again);
             } catch (CoordinationException tooLarge) {
-                giveUp(found, Optional.of(String.valueOf(tooLarge.getMessage())));
+                abandon(found, Optional.of(String.valueOf(tooLarge.getMessage())));
             }
         }
 
@@ -362,8 +311,8 @@ final class TopicStorage {
             outcome.stored(stored);
         }
 
-        /** What earlier transactions stored must not stay behind without a topic. */
-        private void giveUp(Found found, Optional<String> reason) {
+        /** Fails the change, and removes the states already stored for a new topic. */
+        private void abandon(Found found, Optional<String> reason) {
             boolean isNothingStored = done == 0 && found.partitions.stream().allMatch(Optional::isEmpty);
             if (!change.isNew() || isNothingStored) {
                 outcome.notStored(reason);

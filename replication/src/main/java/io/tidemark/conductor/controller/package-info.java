@@ -1,8 +1,8 @@
 /**
- * The office of the controller: how a broker is elected, and how it stores, publishes and answers what {@link
- * io.tidemark.controller.ControllerCore} decides. {@link io.tidemark.conductor.controller.ControllerDriver} is the
- * entrance; it opens a {@link io.tidemark.conductor.controller.ActiveController} for each term. Owned by the conductor's
- * thread.
+ * Elects the controller, and stores and publishes the decisions of {@link io.tidemark.controller.ControllerCore}. Start
+ * at {@link io.tidemark.conductor.controller.ControllerDriver}. Confined to the conductor's thread.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.conductor.controller;

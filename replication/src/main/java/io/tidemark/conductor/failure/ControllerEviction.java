@@ -18,44 +18,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the key of a controller that was found dead, so that the next one is elected before its session ends. The
- * versions that this takes are read as soon as somebody is controller, and not when everybody waits for the next one.
- * Owned by the conductor.
+ * Deletes a dead controller's key, so that the election need not wait for its session to expire. The key versions are
+ * prefetched at the start of each term to shorten the failover.
  */
-final class ControllerEviction {
-    /** Pause after an attempt. */
+public final class ControllerEviction {
     static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final Coordination coordination;
     private final CoordinationCalls calls;
     private final FailureDetector.Events events;
-    private @Nullable Seat prepared;
+    private @Nullable ControllerKeys prepared;
     private long preparedTerm = -1;
     private boolean isInFlight;
     private long nextNs;
 
-    /** The controller's key and the number of its term, as they were read. */
-    private record Seat(Optional<Entry> key, Optional<Entry> epoch) {}
+    private record ControllerKeys(Optional<Entry> key, Optional<Entry> epoch) {}
 
-    /**
-     * Deposes nobody yet.
-     *
-     * @param coordination the service
-     * @param calls carries results to the conductor
-     * @param events who is told
-     */
-    ControllerEviction(Coordination coordination, CoordinationCalls calls, FailureDetector.Events events) {
+    public ControllerEviction(Coordination coordination, CoordinationCalls calls, FailureDetector.Events events) {
         this.coordination = coordination;
         this.calls = calls;
         this.events = events;
     }
 
-    /**
-     * Prepares for the death of a controller. Returns at once if that was done.
-     *
-     * @param controller the broker that is controller, {@link ClusterImage#NO_CONTROLLER} if none is known
-     * @param term its epoch
-     */
+    /** Prefetches the key versions, once per term. */
     void prepare(int controller, long term) {
         if (controller == ClusterImage.NO_CONTROLLER || term == preparedTerm) {
             return;
@@ -64,34 +49,27 @@ final class ControllerEviction {
         prepared = null;
         read(
                 ReadMode.LOCAL,
-                seat -> {
+                keys -> {
                     if (preparedTerm == term) {
-                        prepared = seat;
+                        prepared = keys;
                     }
                 },
                 failure -> {
-                    // It is read when it is needed.
+                    // The eviction reads the keys itself.
                 });
     }
 
-    /**
-     * Deletes the key of a dead controller, unless that was just tried.
-     *
-     * @param process the dead process
-     * @param witnesses who found it dead besides this broker
-     * @param nowNs now
-     * @return count of things done
-     */
-    int depose(Replica process, Set<Replica> witnesses, long nowNs) {
+    /** Starts an eviction unless one was just attempted. The witnesses exclude this broker. */
+    int evict(Replica process, Set<Replica> witnesses, long nowNs) {
         if (isInFlight || nextNs - nowNs > 0) {
             return 0;
         }
         isInFlight = true;
         nextNs = nowNs + RETRY_NS;
-        Seat known = prepared;
+        ControllerKeys known = prepared;
         prepared = null;
         if (known != null && isHeldBy(process, known)) {
-            // If it is old, the transaction finds that out.
+            // The transaction conflicts if the prefetched versions are stale.
             delete(process, witnesses, known, () -> readAndDelete(process, witnesses));
         } else {
             readAndDelete(process, witnesses);
@@ -102,9 +80,9 @@ final class ControllerEviction {
     private void readAndDelete(Replica process, Set<Replica> witnesses) {
         read(
                 ReadMode.LINEARIZABLE,
-                seat -> {
-                    if (isHeldBy(process, seat)) {
-                        delete(process, witnesses, seat, () -> isInFlight = false);
+                keys -> {
+                    if (isHeldBy(process, keys)) {
+                        delete(process, witnesses, keys, () -> isInFlight = false);
                     } else {
                         isInFlight = false;
                     }
@@ -112,20 +90,20 @@ final class ControllerEviction {
                 this::failed);
     }
 
-    /** Both at once: whichever of them is the older one, the transaction checks both. */
-    private void read(ReadMode mode, Consumer<Seat> then, Consumer<Throwable> failed) {
+    /** Reads both keys concurrently. Their order does not matter, because the transaction checks both. */
+    private void read(ReadMode mode, Consumer<ControllerKeys> then, Consumer<Throwable> failed) {
         CompletableFuture<Optional<Entry>> key =
                 coordination.get(MetadataKeys.CONTROLLER, mode).toCompletableFuture();
         CompletableFuture<Optional<Entry>> epoch =
                 coordination.get(MetadataKeys.CONTROLLER_EPOCH, mode).toCompletableFuture();
-        calls.then(key.thenCombine(epoch, Seat::new), then, failed);
+        calls.then(key.thenCombine(epoch, ControllerKeys::new), then, failed);
     }
 
-    private boolean isHeldBy(Replica process, Seat seat) {
-        if (seat.key().isEmpty() || seat.epoch().isEmpty()) {
+    private boolean isHeldBy(Replica process, ControllerKeys keys) {
+        if (keys.key().isEmpty() || keys.epoch().isEmpty()) {
             return false;
         }
-        Entry key = seat.key().get();
+        Entry key = keys.key().get();
         try {
             return process.equals(MetadataJson.decodeController(key.key().path(), key.value()));
         } catch (MetadataFormatException broken) {
@@ -134,17 +112,17 @@ final class ControllerEviction {
         }
     }
 
-    /** The key goes only if it is still the one that was read, in the same term. */
-    private void delete(Replica process, Set<Replica> witnesses, Seat seat, Runnable changed) {
+    /** Deletes the key only if it and the controller epoch are unchanged. */
+    private void delete(Replica process, Set<Replica> witnesses, ControllerKeys keys, Runnable changed) {
         Txn.Builder txn = Txn.builder();
-        seat.key().ifPresent(key -> txn.delete(MetadataKeys.CONTROLLER, key.version()));
-        seat.epoch().ifPresent(epoch -> txn.check(MetadataKeys.CONTROLLER_EPOCH, epoch.version()));
+        keys.key().ifPresent(key -> txn.delete(MetadataKeys.CONTROLLER, key.version()));
+        keys.epoch().ifPresent(epoch -> txn.check(MetadataKeys.CONTROLLER_EPOCH, epoch.version()));
         calls.then(
                 coordination.commit(txn.build()),
                 result -> {
                     if (result.isCommitted()) {
                         isInFlight = false;
-                        events.deposed(process, witnesses);
+                        events.evicted(process, witnesses);
                     } else {
                         changed.run();
                     }

@@ -27,136 +27,102 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks other brokers whether they too have found a process dead. Each is asked once for each process, over a connection
- * of its own that ends with the answer; who cannot be reached is asked again for a while. Owned by the conductor.
+ * Asks other brokers to confirm that a process is dead. Each query has its own connection and is retried until the
+ * broker confirms or the round times out.
  */
 final class FailureConfirmations {
-    /** How long after its begin an inquiry goes on asking. */
-    static final long INQUIRY_NS = TimeUnit.SECONDS.toNanos(10);
+    static final long ROUND_NS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long a broker may take to connect and to answer. It answers late if it has not noticed the death yet. */
-    static final long ATTEMPT_TIMEOUT_NS = FailureDetector.TESTIMONY_WAIT_NS + TimeUnit.SECONDS.toNanos(1);
+    /** Includes the time for which the other broker may delay its reply. */
+    static final long ATTEMPT_TIMEOUT_NS = FailureDetector.WITNESS_WAIT_NS + TimeUnit.SECONDS.toNanos(1);
 
-    /** Pause before the same broker is asked again. */
     static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Brokers that are asked about one process. */
+    /** The maximum number of brokers queried per process. */
     static final int ASKED_MAX = 16;
 
     private final Transport transport;
-    private final Handshakes hellos;
+    private final Handshakes handshakes;
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
-    private final Map<Integer, Inquiry> inquiries = new HashMap<>();
+    private final Map<Integer, Round> confirmations = new HashMap<>();
 
-    /**
-     * Asks nobody yet.
-     *
-     * @param transport of the conductor
-     * @param hellos how the conductor presents itself
-     */
-    FailureConfirmations(Transport transport, Handshakes hellos) {
+    FailureConfirmations(Transport transport, Handshakes handshakes) {
         this.transport = transport;
-        this.hellos = hellos;
+        this.handshakes = handshakes;
     }
 
-    /**
-     * Begins to ask about a process, unless it was begun before.
-     *
-     * @param process that this broker has found dead
-     * @param others registered brokers that may be asked; the process's own broker is left out
-     * @param nowNs now
-     */
+    /** Starts a round for a process, unless it already has one. */
     void begin(Replica process, Collection<BrokerRegistration> others, long nowNs) {
-        Inquiry known = inquiries.get(process.broker());
+        Round known = confirmations.get(process.broker());
         if (known != null && known.process.incarnation() >= process.incarnation()) {
             return;
         }
         if (known != null) {
             known.end();
         }
-        Inquiry inquiry = new Inquiry(process, nowNs + INQUIRY_NS);
+        Round round = new Round(process, nowNs + ROUND_NS);
         others.stream()
                 .filter(other -> other.broker() != process.broker())
                 .limit(ASKED_MAX)
-                .forEach(other -> inquiry.open.add(new Question(inquiry, other, nowNs)));
-        inquiries.put(process.broker(), inquiry);
-        inquiry.tick(nowNs);
+                .forEach(other -> round.open.add(new Query(round, other, nowNs)));
+        confirmations.put(process.broker(), round);
+        round.tick(nowNs);
     }
 
-    /**
-     * Drops what was asked and answered about a process: it may live after all.
-     *
-     * @param process the process
-     */
+    /** Discards the confirmations for a process, which may be alive after all. */
     void forget(Replica process) {
-        Inquiry inquiry = inquiries.get(process.broker());
-        if (inquiry != null && inquiry.process.equals(process)) {
-            inquiries.remove(process.broker());
-            inquiry.end();
+        Round round = confirmations.get(process.broker());
+        if (round != null && round.process.equals(process)) {
+            confirmations.remove(process.broker());
+            round.end();
         }
     }
 
-    /**
-     * The other processes that have found a process dead.
-     *
-     * @param process the process
-     * @return the witnesses, an immutable copy; empty if nobody was asked or nobody confirmed it
-     */
+    /** The other processes that have found a process dead. */
     Set<Replica> witnesses(Replica process) {
-        Inquiry inquiry = inquiries.get(process.broker());
-        return inquiry == null || !inquiry.process.equals(process) ? Set.of() : Set.copyOf(inquiry.witnesses);
+        Round round = confirmations.get(process.broker());
+        return round == null || !round.process.equals(process) ? Set.of() : Set.copyOf(round.witnesses);
     }
 
-    /**
-     * Moves questions on.
-     *
-     * @param nowNs now
-     * @return count of things done
-     */
     int tick(long nowNs) {
         int count = 0;
-        for (Inquiry inquiry : inquiries.values()) {
-            count += inquiry.tick(nowNs);
+        for (Round round : confirmations.values()) {
+            count += round.tick(nowNs);
         }
         return count;
     }
 
-    /**
-     * How many questions wait for an answer or a repetition.
-     *
-     * @return the number, 0 when nobody is asked
-     */
     int openCount() {
         int count = 0;
-        for (Inquiry inquiry : inquiries.values()) {
-            count += inquiry.open.size();
+        for (Round round : confirmations.values()) {
+            count += round.open.size();
         }
         return count;
     }
 
-    /** The questions about one process, and who confirmed its death. Kept until a later life of the broker dies. */
-    private static final class Inquiry {
+    /** The queries and confirmations for one process. */
+    private static final class Round {
         private final Replica process;
         private final long endNs;
-        private final List<Question> open = new ArrayList<>();
+        private final List<Query> open = new ArrayList<>();
         private final Set<Replica> witnesses = new HashSet<>();
 
-        private Inquiry(Replica process, long endNs) {
+        private Round(Replica process, long endNs) {
             this.process = process;
             this.endNs = endNs;
         }
 
         private int tick(long nowNs) {
             int count = 0;
-            for (Iterator<Question> all = open.iterator(); all.hasNext(); ) {
-                Question question = all.next();
-                if (question.isReplied || endNs - nowNs <= 0) {
+            for (Iterator<Query> all = open.iterator(); all.hasNext(); ) {
+                Query query = all.next();
+                if (query.isReplied || endNs - nowNs <= 0) {
                     all.remove();
-                    question.end();
+                    query.end();
                     count++;
-                } else if (question.nextNs - nowNs <= 0) {
-                    question.ask(nowNs);
+                } else if (query.nextNs - nowNs <= 0) {
+                    query.ask(nowNs);
                     count++;
                 }
             }
@@ -164,22 +130,21 @@ final class FailureConfirmations {
         }
 
         private void end() {
-            open.forEach(Question::end);
+            open.forEach(Query::end);
             open.clear();
         }
     }
 
-    /** One broker that is asked about one process. */
-    private final class Question implements ConnectionHandler {
-        private final Inquiry inquiry;
+    private final class Query implements ConnectionHandler {
+        private final Round round;
         private final BrokerRegistration asked;
         private long nextNs;
         private long askedNs;
         private boolean isReplied;
         private @Nullable Connection connection;
 
-        private Question(Inquiry inquiry, BrokerRegistration asked, long nowNs) {
-            this.inquiry = inquiry;
+        private Query(Round round, BrokerRegistration asked, long nowNs) {
+            this.round = round;
             this.asked = asked;
             this.nextNs = nowNs;
             this.askedNs = nowNs;
@@ -202,7 +167,7 @@ final class FailureConfirmations {
 
         @Override
         public void onOpen(Connection opened) {
-            hellos.encode(writer, Role.PROBE, -1);
+            handshakes.encode(writer, Role.PROBE, -1);
             send(opened);
         }
 
@@ -220,23 +185,23 @@ final class FailureConfirmations {
                 HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
                 boolean isMeant = reply.brokerId() == asked.broker() && reply.incarnation() == asked.incarnation();
                 if (ErrorCode.of(reply.code()) != ErrorCode.NONE || !isMeant) {
-                    // Another life of that broker has seen nothing of this death.
+                    // Another incarnation cannot have observed this failure.
                     isReplied = true;
                     return;
                 }
                 writer.witnessRequest()
                         .correlationId(0)
-                        .brokerId(inquiry.process.broker())
-                        .incarnation(inquiry.process.incarnation());
+                        .brokerId(round.process.broker())
+                        .incarnation(round.process.incarnation());
                 send(from);
             } else if (frame.templateId() == WitnessReplyEncoder.TEMPLATE_ID) {
                 WitnessReplyDecoder reply =
                         reader.witnessReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
                 if (reply.isDead() == 1
-                        && reply.brokerId() == inquiry.process.broker()
-                        && reply.incarnation() == inquiry.process.incarnation()) {
+                        && reply.brokerId() == round.process.broker()
+                        && reply.incarnation() == round.process.incarnation()) {
                     isReplied = true;
-                    inquiry.witnesses.add(new Replica(asked.broker(), asked.incarnation()));
+                    round.witnesses.add(new Replica(asked.broker(), asked.incarnation()));
                 } else {
                     nextNs = askedNs + ATTEMPT_TIMEOUT_NS;
                 }

@@ -19,82 +19,61 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Standing connections with the brokers whose ids come next, the first ones after the last. A death needs two
- * witnesses, and who has no connection with a process is none: without these connections the leader of a partition with
- * two replicas might have the controller as its only one. Nothing is sent on them after the greeting.
- *
- * <p>Owned by the conductor; its transport's handlers run there too.
+ * Keeps idle connections to the next brokers in the ring of ids. An early failover needs two witnesses, and only a
+ * connected broker can be one; without these connections, the controller might be the only witness for the leader of a
+ * partition with two replicas.
  */
 final class Neighbours {
-    /** How many brokers a broker looks at, and is looked at by: one of them may be the controller. */
+    /** Two, because one neighbour may be the controller. */
     static final int COUNT = 2;
 
-    /** Pause between two looks at who is registered. */
-    static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Pause after a connection ended or failed. */
     static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long CONNECT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final int brokerId;
     private final Transport transport;
-    private final Handshakes hellos;
+    private final Handshakes handshakes;
     private final ClusterView view;
     private final Listener listener;
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final Map<Integer, Link> links = new HashMap<>();
-    /** Whose connection broke since the last tick. Not told at once: the network may have been closed here. */
+    /** Lost connections, reported at the next tick because the local transport may be closing. */
     private final List<BrokerRegistration> lost = new ArrayList<>();
 
-    private long nextLookNs;
-    private boolean hasLooked;
+    private long nextCheckNs;
+    private boolean hasChecked;
 
-    /** Is told of broken connections. */
+    /** Receives lost connections. */
     @FunctionalInterface
     interface Listener {
-        /**
-         * The connection with a process broke, which had greeted.
-         *
-         * @param broker its id
-         * @param incarnation its registration number
-         */
+        /** A connection was lost after a successful handshake. */
         void connectionLost(int broker, long incarnation);
     }
 
-    /**
-     * Has no connections yet.
-     *
-     * @param parts what the conductor shares
-     * @param listener is told of broken connections
-     */
-    Neighbours(FailureDetector.Parts parts, Listener listener) {
-        this.brokerId = parts.brokerId();
-        this.transport = parts.transport();
-        this.hellos = parts.hellos();
-        this.view = parts.view();
+    Neighbours(Transport transport, Handshakes handshakes, ClusterView view, Listener listener) {
+        this.brokerId = handshakes.brokerId();
+        this.transport = transport;
+        this.handshakes = handshakes;
+        this.view = view;
         this.listener = listener;
     }
 
-    /**
-     * Tells of broken connections, connects with new neighbours, and lets go of those that are none any more.
-     *
-     * @param nowNs now
-     * @return count of connections told of, begun or ended
-     */
     int tick(long nowNs) {
         int count = lost.size();
         lost.forEach(broker -> listener.connectionLost(broker.broker(), broker.incarnation()));
         lost.clear();
-        if (hasLooked && nextLookNs - nowNs > 0) {
+        if (hasChecked && nextCheckNs - nowNs > 0) {
             return count;
         }
-        hasLooked = true;
-        nextLookNs = nowNs + LOOK_NS;
+        hasChecked = true;
+        nextCheckNs = nowNs + CHECK_INTERVAL_NS;
         Map<Integer, BrokerRegistration> registered = view.registrations();
         BrokerRegistration self = registered.get(brokerId);
-        boolean isRegistered = self != null && self.incarnation() == hellos.incarnation();
+        boolean isRegistered = self != null && self.incarnation() == handshakes.incarnation();
         List<BrokerRegistration> next = isRegistered ? next(List.copyOf(registered.values())) : List.of();
         for (Link link : List.copyOf(links.values())) {
             if (next.stream().noneMatch(link.broker::isSameProcess)) {
@@ -122,11 +101,10 @@ final class Neighbours {
         return next;
     }
 
-    /** The connection with one process. */
     private final class Link implements ConnectionHandler {
         private final BrokerRegistration broker;
         private long nextNs;
-        private boolean hasGreeted;
+        private boolean isHandshakeDone;
         private @Nullable Connection connection;
 
         private Link(BrokerRegistration broker, long nowNs) {
@@ -136,7 +114,7 @@ final class Neighbours {
 
         private int tick(long nowNs) {
             if (connection != null) {
-                // Whenever it ends, the next attempt is that much later.
+                // The retry delay starts when the connection ends.
                 nextNs = nowNs + RETRY_NS;
                 return 0;
             }
@@ -158,7 +136,7 @@ final class Neighbours {
 
         @Override
         public void onOpen(Connection opened) {
-            hellos.encode(writer, Role.PROBE, -1);
+            handshakes.encode(writer, Role.PROBE, -1);
             opened.send(writer.buffer(), 0, writer.length());
             opened.flush();
         }
@@ -166,9 +144,9 @@ final class Neighbours {
         @Override
         public void onFrame(Connection from, Frame frame) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            hasGreeted = reply.brokerId() == broker.broker() && reply.incarnation() == broker.incarnation();
-            if (!hasGreeted) {
-                // Not the process that was registered, or not at present: the registrations will tell.
+            isHandshakeDone = reply.brokerId() == broker.broker() && reply.incarnation() == broker.incarnation();
+            if (!isHandshakeDone) {
+                // Not the registered incarnation. Retry until the registration changes.
                 end();
             }
         }
@@ -189,8 +167,8 @@ final class Neighbours {
                 return;
             }
             connection = null;
-            if (hasGreeted) {
-                hasGreeted = false;
+            if (isHandshakeDone) {
+                isHandshakeDone = false;
                 lost.add(broker);
             }
         }

@@ -19,151 +19,117 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a process is dead whose connection broke. Its port is asked who is there: a refused connection, or
- * an answer by another incarnation, proves that the old process is gone, long before its session ends. A broken
- * connection alone proves nothing, and neither does silence: then the port is asked again for a while.
- *
- * <p>Owned by the conductor; its transport's handlers run there too.
+ * Probes a broker's port after a lost connection. A refused connection, or a reply from another incarnation, shows that
+ * the old process is gone. A reset or timeout proves nothing and is retried.
  */
 final class PeerProbe {
-    /** How long one connection attempt and its answer may take. */
     static final long ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Attempts before the question is dropped; it is asked again when the next connection breaks. */
+    /** The probe then stops until another connection is lost. */
     static final int ATTEMPTS_MAX = 50;
 
     /** A process that is being killed may still have its listening socket for a moment. */
     static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Longest pause between two attempts. */
     static final long RETRY_MAX_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final Transport transport;
-    private final Handshakes hellos;
+    private final Handshakes handshakes;
     private final IntFunction<@Nullable PeerAddress> addresses;
     private final Evidence evidence;
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
-    private final Map<Integer, Question> questions = new HashMap<>();
+    private final Map<Integer, Query> queries = new HashMap<>();
 
-    /** Receives what was proven. */
+    /** Receives conclusive probe results. */
     @FunctionalInterface
     interface Evidence {
-        /**
-         * A process is gone for good.
-         *
-         * @param broker its id
-         * @param incarnation its registration number, and all before it
-         */
+        /** This incarnation of the broker, and every earlier one, is dead. */
         void peerDead(int broker, long incarnation);
     }
 
-    /**
-     * Makes a probe that asks nothing yet.
-     *
-     * @param transport of the conductor
-     * @param hellos how the conductor presents itself
-     * @param addresses gives the last known address of a broker, or null
-     * @param evidence the receiver
-     */
-    PeerProbe(Transport transport, Handshakes hellos, IntFunction<@Nullable PeerAddress> addresses, Evidence evidence) {
+    PeerProbe(
+            Transport transport,
+            Handshakes handshakes,
+            IntFunction<@Nullable PeerAddress> addresses,
+            Evidence evidence) {
         this.transport = transport;
-        this.hellos = hellos;
+        this.handshakes = handshakes;
         this.addresses = addresses;
         this.evidence = evidence;
     }
 
-    /**
-     * A connection with a process broke.
-     *
-     * @param broker its id
-     * @param incarnation its registration number
-     * @param nowNs now
-     */
     void connectionLost(int broker, long incarnation, long nowNs) {
-        Question open = questions.get(broker);
+        Query open = queries.get(broker);
         if (open != null && open.incarnation >= incarnation) {
             return;
         }
         end(open);
-        Question question = new Question(broker, incarnation, nowNs);
-        questions.put(broker, question);
-        ask(question, nowNs);
+        Query query = new Query(broker, incarnation, nowNs);
+        queries.put(broker, query);
+        ask(query, nowNs);
     }
 
-    /**
-     * Asks again where it is time, and drops what has been asked often enough.
-     *
-     * @param nowNs now
-     * @return count of questions that were moved on
-     */
     int tick(long nowNs) {
         int count = 0;
-        for (Iterator<Question> all = questions.values().iterator(); all.hasNext(); ) {
-            Question question = all.next();
-            if (question.isReplied || question.attempts >= ATTEMPTS_MAX) {
+        for (Iterator<Query> all = queries.values().iterator(); all.hasNext(); ) {
+            Query query = all.next();
+            if (query.isReplied || query.attempts >= ATTEMPTS_MAX) {
                 all.remove();
-                end(question);
+                end(query);
                 count++;
-            } else if (question.nextNs - nowNs <= 0) {
-                ask(question, nowNs);
+            } else if (query.nextNs - nowNs <= 0) {
+                ask(query, nowNs);
                 count++;
             }
         }
         return count;
     }
 
-    /**
-     * How many processes are in question.
-     *
-     * @return the number, 0 when nothing is asked
-     */
     int openCount() {
-        return questions.size();
+        return queries.size();
     }
 
-    private void ask(Question question, long nowNs) {
-        PeerAddress address = addresses.apply(question.broker);
+    private void ask(Query query, long nowNs) {
+        PeerAddress address = addresses.apply(query.broker);
         if (address == null) {
-            question.isReplied = true;
+            query.isReplied = true;
             return;
         }
-        if (address.incarnation() > question.incarnation) {
-            prove(question);
+        if (address.incarnation() > query.incarnation) {
+            prove(query);
             return;
         }
-        end(question);
-        if (address.incarnation() < question.incarnation) {
-            // Where it listens is not known yet. That nobody is where an earlier process was says nothing of it.
-            question.attempts++;
-            question.nextNs = nowNs + RETRY_MAX_NS;
+        end(query);
+        if (address.incarnation() < query.incarnation) {
+            // This incarnation's address is not known yet, and probing an older address proves nothing.
+            query.attempts++;
+            query.nextNs = nowNs + RETRY_MAX_NS;
             return;
         }
-        question.attempts++;
-        // The next attempt is planned at once; an answer before that ends the question.
-        question.nextNs = nowNs + ATTEMPT_TIMEOUT_NS;
-        question.askedNs = nowNs;
-        question.connection =
-                transport.connect(address.host(), address.port(), ATTEMPT_TIMEOUT_NS, new Handler(question));
+        query.attempts++;
+        // Schedule the retry now; a reply cancels it.
+        query.nextNs = nowNs + ATTEMPT_TIMEOUT_NS;
+        query.askedNs = nowNs;
+        query.connection = transport.connect(address.host(), address.port(), ATTEMPT_TIMEOUT_NS, new Handler(query));
     }
 
-    private void prove(Question question) {
-        if (!question.isReplied) {
-            question.isReplied = true;
-            evidence.peerDead(question.broker, question.incarnation);
+    private void prove(Query query) {
+        if (!query.isReplied) {
+            query.isReplied = true;
+            evidence.peerDead(query.broker, query.incarnation);
         }
     }
 
-    private static void end(@Nullable Question question) {
-        if (question != null && question.connection != null) {
-            Connection connection = question.connection;
-            question.connection = null;
+    private static void end(@Nullable Query query) {
+        if (query != null && query.connection != null) {
+            Connection connection = query.connection;
+            query.connection = null;
             connection.close();
         }
     }
 
-    /** One process in question. */
-    private static final class Question {
+    private static final class Query {
         private final int broker;
         private final long incarnation;
         private int attempts;
@@ -172,7 +138,7 @@ final class PeerProbe {
         private boolean isReplied;
         private @Nullable Connection connection;
 
-        private Question(int broker, long incarnation, long nowNs) {
+        private Query(int broker, long incarnation, long nowNs) {
             this.broker = broker;
             this.incarnation = incarnation;
             this.askedNs = nowNs;
@@ -180,17 +146,16 @@ final class PeerProbe {
         }
     }
 
-    /** One attempt. */
     private final class Handler implements ConnectionHandler {
-        private final Question question;
+        private final Query query;
 
-        private Handler(Question question) {
-            this.question = question;
+        private Handler(Query query) {
+            this.query = query;
         }
 
         @Override
         public void onOpen(Connection connection) {
-            hellos.encode(writer, Role.PROBE, -1);
+            handshakes.encode(writer, Role.PROBE, -1);
             connection.send(writer.buffer(), 0, writer.length());
             connection.flush();
         }
@@ -198,10 +163,10 @@ final class PeerProbe {
         @Override
         public void onFrame(Connection connection, Frame frame) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            if (reply.brokerId() != question.broker || reply.incarnation() != question.incarnation) {
-                prove(question);
+            if (reply.brokerId() != query.broker || reply.incarnation() != query.incarnation) {
+                prove(query);
             } else {
-                question.isReplied = true;
+                query.isReplied = true;
             }
         }
 
@@ -217,15 +182,15 @@ final class PeerProbe {
 
         @Override
         public void onClosed(Connection connection, @Nullable Throwable cause) {
-            if (question.connection != connection) {
+            if (query.connection != connection) {
                 return;
             }
-            question.connection = null;
+            query.connection = null;
             if (cause instanceof ConnectionRefusedException) {
-                prove(question);
-            } else if (!question.isReplied) {
-                long retryNs = Math.min(RETRY_MAX_NS, RETRY_NS * question.attempts);
-                question.nextNs = question.askedNs + retryNs;
+                prove(query);
+            } else if (!query.isReplied) {
+                long retryNs = Math.min(RETRY_MAX_NS, RETRY_NS * query.attempts);
+                query.nextNs = query.askedNs + retryNs;
             }
         }
     }

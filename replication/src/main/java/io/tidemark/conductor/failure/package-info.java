@@ -1,6 +1,8 @@
 /**
- * Evidence that a process has died, long before its session ends: broken connections, refused ports, and what other
- * brokers found. {@link io.tidemark.conductor.failure.FailureDetector} weighs it. Owned by the conductor's thread.
+ * Detects dead brokers before their sessions expire. Start at {@link io.tidemark.conductor.failure.FailureDetector}.
+ * Confined to the conductor's thread.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.conductor.failure;

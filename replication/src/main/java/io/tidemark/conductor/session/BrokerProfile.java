@@ -5,17 +5,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * What this broker says of itself when it registers. Immutable.
+ * The settings with which a broker registers.
  *
- * @param brokerId its id
- * @param host the address that it advertises
- * @param port the port that its first lane is bound to
- * @param lanes among how many lanes its partitions are spread
- * @param rack its failure zone, may be empty
- * @param storageId names its data folder
- * @param dataDirectory the folder, for messages
- * @param sessionTtl the wished time to live of its sessions
- * @param outlivesSessions whether a life goes on when its session ran out, until the next one can begin
+ * @param host the advertised host
+ * @param rack may be empty
+ * @param storageId identifies the data directory
+ * @param sessionTtl the requested session timeout
+ * @param outlivesSessions whether an incarnation keeps serving between session expiry and the next registration
  */
 public record BrokerProfile(
         int brokerId,
@@ -27,13 +23,6 @@ public record BrokerProfile(
         Path dataDirectory,
         Duration sessionTtl,
         boolean outlivesSessions) {
-    /**
-     * The registration of one life.
-     *
-     * @param incarnation number of the life
-     * @param kept since when the folder has kept what was written
-     * @return what is written
-     */
     BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,

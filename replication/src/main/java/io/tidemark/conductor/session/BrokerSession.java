@@ -33,77 +33,40 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this broker registered: opens a session, registers under a new incarnation, and begins anew when either is
- * lost.
+ * Keeps the broker registered: opens a session, registers under a new incarnation, and starts over when either is lost.
+ * {@link State} advances in declaration order and returns to WAITING after a failure.
  *
- * <table>
- * <caption>Transitions</caption>
- * <tr><th>from</th><th>to</th><th>when</th></tr>
- * <tr><td>WAITING</td><td>OPENING</td><td>the time of the next attempt has come</td></tr>
- * <tr><td>OPENING</td><td>REGISTERING</td><td>a session is open</td></tr>
- * <tr><td>OPENING</td><td>WAITING</td><td>coordination cannot be reached</td></tr>
- * <tr><td>REGISTERING</td><td>REGISTERED</td><td>the registration was written, or found written by this
- * session</td></tr>
- * <tr><td>REGISTERING, REGISTERED</td><td>WAITING</td><td>the session ended, or the registration vanished</td></tr>
- * <tr><td>any</td><td>CLOSED</td><td>the broker closes, or is refused for good</td></tr>
- * </table>
- *
- * <p>A registration that is found is judged by its owner: this very session's is ours (an outcome was unknown); one of
- * another session but of our folder is our own stale one, since we hold the folder's lock, and is deleted
- * conditionally; anything else is another broker with our id, and this one refuses to start. Owned by the conductor,
- * but for {@link #giveUp}.
+ * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
+ * outcome succeeded. If it has this directory's storage id, it is stale (this process holds the directory lock) and is
+ * deleted conditionally. Otherwise another broker has the same id, and this one fails.
  */
 public final class BrokerSession {
-    /** Where the registration stands. */
+    /** The progress of the current registration attempt. */
     public enum State {
-        /** Until the next attempt. */
         WAITING,
-        /** A session is being opened. */
         OPENING,
-        /** The session is open. */
         REGISTERING,
-        /** The cluster knows this broker. */
         REGISTERED,
-        /** For good. */
+        /** Final: the broker was closed or rejected. */
         CLOSED
     }
 
-    /** What others do about it. Called on the conductor. */
+    /** Receives changes of this broker's registration. */
     public interface Events {
-        /**
-         * The cluster knows this broker, under an incarnation that it never had before.
-         *
-         * @param registration what was written
-         */
         void registered(Registration registration);
 
         /**
-         * The session ran out, and this broker is one whose life goes on without it for a while: what needs no session
-         * may go on until {@link #lost}, which comes before anything is registered anew.
-         *
-         * @param reason for the log
+         * The session expired, but the incarnation keeps serving until {@link #lost}, which precedes the next
+         * registration.
          */
         void lapsed(String reason);
 
-        /**
-         * The registration is over; whatever rests on it must be too.
-         *
-         * @param reason for the log
-         */
+        /** The incarnation has ended; everything that depends on it must stop. */
         void lost(String reason);
 
-        /**
-         * This broker may not take part in the cluster, now or later.
-         *
-         * @param reason one line: what, where and what to do
-         */
+        /** The broker is permanently barred from the cluster. */
         void rejected(String reason);
 
-        /**
-         * An attempt failed; another will follow.
-         *
-         * @param cause why
-         */
         void attemptFailed(Throwable cause);
     }
 
@@ -120,27 +83,17 @@ public final class BrokerSession {
     private State state = State.WAITING;
     private long nextAttemptNs;
     private long nowNs;
-    /** Written before a registration is, so that {@link #giveUp} ends whatever may be registered. */
+    /** Set before registering, so that {@link #abandon} covers any registration. */
     private volatile @Nullable Session session;
-    /** The last one that was given up; known to who gives up. */
-    private @Nullable Session givenUp;
+    /** Accessed only by the watchdog thread. */
+    private @Nullable Session abandoned;
 
     private @Nullable Registration registration;
-    /** Tells answers to this attempt from answers to attempts that were given up. */
+    /** Identifies the current attempt, so that results of earlier ones are ignored. */
     private int attempt;
-    /** Whether a life goes on whose session is over. */
+    /** Whether the incarnation is still serving after its session expired. */
     private boolean hasLapsed;
 
-    /**
-     * Prepares the first attempt, which begins with the first {@link #tick}.
-     *
-     * @param coordination the service
-     * @param calls continues its calls on the conductor
-     * @param directory the broker's data folder
-     * @param profile what is registered
-     * @param random spreads attempts, and names a new cluster
-     * @param events who is told
-     */
     public BrokerSession(
             Coordination coordination,
             CoordinationCalls calls,
@@ -158,12 +111,6 @@ public final class BrokerSession {
         this.nextAttemptNs = Long.MIN_VALUE;
     }
 
-    /**
-     * Begins an attempt when it is time, and notices a session that ran out.
-     *
-     * @param now the time
-     * @return count of things done
-     */
     public int tick(long now) {
         nowNs = now;
         if (state == State.WAITING && (nextAttemptNs == Long.MIN_VALUE || nextAttemptNs - now <= 0)) {
@@ -171,37 +118,23 @@ public final class BrokerSession {
             return 1;
         }
         if (state == State.REGISTERED && session != null && !session.isValid(Duration.ZERO)) {
-            lapse("the session ran out: sessionId=" + session.id() + ", ttl=" + session.ttl());
+            lapse("the session expired: sessionId=" + session.id() + ", ttl=" + session.ttl());
             return 1;
         }
         return 0;
     }
 
-    /**
-     * Where the registration stands.
-     *
-     * @return the state
-     */
     public State state() {
         return state;
     }
 
-    /**
-     * The current registration.
-     *
-     * @return it, or null unless {@link State#REGISTERED}
-     */
+    /** Returns the registration, or null unless {@link State#REGISTERED}. */
     @Nullable
     public Registration registration() {
         return registration;
     }
 
-    /**
-     * What a watch saw of this broker's key. Anything but our own registration means that it was taken away.
-     *
-     * @param entry the entry, empty if the key is gone
-     * @param revision of the store when it was seen; older ones than our registration prove nothing
-     */
+    /** Ends the incarnation if its key was deleted or replaced. Ignores revisions older than the registration. */
     public void ownKeySeen(Optional<Entry> entry, long revision) {
         Registration current = registration;
         if (current == null || revision < current.version().createRevision()) {
@@ -209,15 +142,11 @@ public final class BrokerSession {
         }
         if (entry.isEmpty()
                 || entry.get().version().createRevision() != current.version().createRevision()) {
-            lose("the registration was taken away: key=" + MetadataKeys.brokerId(profile.brokerId()));
+            lose("the registration was deleted or replaced: key=" + MetadataKeys.brokerId(profile.brokerId()));
         }
     }
 
-    /**
-     * Gives the registration up because this broker cannot go on in this life.
-     *
-     * @param reason for the log
-     */
+    /** Ends the incarnation and schedules a new registration. */
     public void lose(String reason) {
         if (state == State.CLOSED) {
             return;
@@ -231,23 +160,19 @@ public final class BrokerSession {
         retryLater();
     }
 
-    /**
-     * Ends the session from outside, in place of a conductor that cannot. One thread, which is not the conductor's.
-     *
-     * @return false if none is open, or it was given up already
-     */
-    public boolean giveUp() {
+    /** Closes the session from the watchdog thread. Returns false if there is none or this was already done. */
+    public boolean abandon() {
         Session current = session;
-        if (current == null || current == givenUp) {
+        if (current == null || current == abandoned) {
             return false;
         }
-        givenUp = current;
-        // If its end cannot be confirmed, it ends with its time to live: nobody renews it any more.
+        abandoned = current;
+        // If the close fails, the session expires, because it is no longer renewed.
         var unused = current.closeAsync();
         return true;
     }
 
-    /** The session is over by time alone: maybe nobody else can reach the service either. */
+    /** Handles session expiry, which may be an outage that affects every broker. */
     private void lapse(String reason) {
         if (state != State.REGISTERED || !profile.outlivesSessions()) {
             lose(reason);
@@ -259,12 +184,7 @@ public final class BrokerSession {
         retryLater();
     }
 
-    /**
-     * Changes the registration to one that is about to end, so that others take over. It may be repeated: once it is
-     * LEAVING, another write of it conflicts and changes nothing.
-     *
-     * @return completes when it was tried; fails if that could not be done, or nobody knows whether it was
-     */
+    /** Marks the registration as LEAVING. Safe to retry: a second write conflicts. */
     CompletionStage<Void> announceLeaving() {
         Registration current = registration;
         if (current == null) {
@@ -279,12 +199,7 @@ public final class BrokerSession {
         return coordination.commit(txn).thenAccept(done -> {});
     }
 
-    /**
-     * Ends the registration for good.
-     *
-     * @return completes when the service has removed it, or fails if that was not confirmed; it then ends with its time
-     *     to live
-     */
+    /** Deregisters permanently. If the result fails, the registration remains until the session expires. */
     public CompletionStage<Void> close() {
         state = State.CLOSED;
         attempt++;
@@ -294,7 +209,7 @@ public final class BrokerSession {
             return CompletableFuture.completedStage(null);
         }
         var ended = current.closeAsync();
-        // Not earlier: if the conductor fails at that, it can still be given up.
+        // Cleared last, so that the watchdog can still close the session if the call above fails.
         session = null;
         return ended;
     }
@@ -304,7 +219,7 @@ public final class BrokerSession {
         registration = null;
         Session old = session;
         if (old != null) {
-            // Its end frees our key; if that cannot be confirmed, the next attempt finds and deletes the key itself.
+            // Closing removes the key. If that fails, the next attempt deletes it.
             calls.then(old.closeAsync(), done -> {}, events::attemptFailed);
         }
         session = null;
@@ -340,7 +255,6 @@ public final class BrokerSession {
                 failure -> failed(current, failure));
     }
 
-    /** What an attempt reads before it decides. */
     private record Found(
             Optional<Entry> clusterId,
             Optional<Entry> broker,
@@ -384,8 +298,8 @@ public final class BrokerSession {
 
     private void decide(int current, Session with, Found found) {
         if (found.clusterId().isEmpty() && directory.clusterId().isPresent()) {
-            refuse("data folder belongs to another cluster, or the coordination store has lost its metadata:"
-                    + " dataDirectory=" + profile.dataDirectory() + ", folderClusterId="
+            reject("data directory belongs to another cluster, or the coordination store has lost its metadata:"
+                    + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId="
                     + directory.clusterId().get()
                     + ", storeClusterId=none; check the coordination URI and its path; if the store was lost, "
                     + StoreRollback.REPAIR);
@@ -398,43 +312,43 @@ public final class BrokerSession {
         String clusterId = found.clusterId().get().valueText();
         Optional<StoreMarker> marker = StoreMarker.parse(clusterId);
         if (marker.isPresent()) {
-            refuse(marker.get().problem());
+            reject(marker.get().problem());
             return;
         }
         try {
             String problem = storeProblem(clusterId, found);
             if (problem != null) {
-                refuse(problem);
+                reject(problem);
                 return;
             }
             if (found.broker().isPresent()) {
-                decideAbout(current, with, clusterId, found);
+                resolveExisting(current, with, clusterId, found);
                 return;
             }
             long counted = found.incarnation()
                     .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
                     .orElse(0L);
-            // A registration that was lost on its way left its number in the folder, where numbers only grow.
+            // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
             begin(current, with, clusterId, incarnation, found.incarnation());
         } catch (MetadataFormatException broken) {
-            refuse("the coordination service holds a value that cannot be read: " + broken.getMessage());
+            reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
         }
     }
 
     private @Nullable String storeProblem(String clusterId, Found found) {
         Optional<String> known = directory.clusterId();
         if (known.isPresent() && !known.get().equals(clusterId)) {
-            return "data folder belongs to another cluster: dataDirectory=" + profile.dataDirectory()
-                    + ", folderClusterId=" + known.get() + ", storeClusterId=" + clusterId
-                    + "; check the coordination URI and its path, or use another data folder";
+            return "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
+                    + ", directoryClusterId=" + known.get() + ", storeClusterId=" + clusterId
+                    + "; check the coordination URI and its path, or use another data directory";
         }
         long epoch = found.controllerEpoch()
                 .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
                 .orElse(0L);
         if (epoch < found.knownEpoch()) {
             return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
-                    + ", folderEpoch=" + found.knownEpoch() + ", dataDirectory=" + profile.dataDirectory());
+                    + ", directoryEpoch=" + found.knownEpoch() + ", dataDirectory=" + profile.dataDirectory());
         }
         MetadataCheckpoint saved = found.knownCheckpoint();
         int id = profile.brokerId();
@@ -451,20 +365,20 @@ public final class BrokerSession {
         commit(current, Txn.builder().create(MetadataKeys.CLUSTER_ID, value).build(), result -> read(current, with));
     }
 
-    private void decideAbout(int current, Session with, String clusterId, Found found) {
+    private void resolveExisting(int current, Session with, String clusterId, Found found) {
         Entry entry = found.broker().orElseThrow();
         BrokerRegistration other = MetadataJson.decodeBroker(entry.key().path(), entry.value());
         if (entry.isOwnedBy(with) && found.incarnation().isPresent()) {
             registeredAs(new Registration(
                     clusterId, other, entry.version(), found.incarnation().get().version(), with));
         } else if (other.storageId().equals(profile.storageId())) {
-            // Deleted by its version: if it changed meanwhile, the next look decides anew.
+            // A conditional delete: if the key has changed, the next read decides again.
             commit(current, Txn.builder().delete(entry.key(), entry.version()).build(), result -> read(current, with));
         } else {
-            refuse("broker id is in use by another data folder: brokerId=" + profile.brokerId() + ", host="
+            reject("broker id is in use by another data directory: brokerId=" + profile.brokerId() + ", host="
                     + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId()
                     + ", ownStorageId=" + profile.storageId() + "; give each broker its own id, or wait until the"
-                    + " session of a broker that is gone has run out");
+                    + " session of the stopped broker has expired");
         }
     }
 
@@ -478,7 +392,7 @@ public final class BrokerSession {
                 },
                 failure -> {
                     if (failure instanceof StorageException) {
-                        refuse("data folder cannot begin a new life: " + failure.getMessage());
+                        reject("cannot persist the new incarnation in the data directory: " + failure.getMessage());
                     } else {
                         failed(current, failure);
                     }
@@ -489,7 +403,8 @@ public final class BrokerSession {
             int current, Session with, String clusterId, BrokerRegistration broker, Optional<Entry> counter) {
         if (hasLapsed) {
             hasLapsed = false;
-            events.lost("the service answers again, a new life begins: incarnation=" + broker.incarnation());
+            events.lost("the coordination service is reachable again, starting a new incarnation: incarnation="
+                    + broker.incarnation());
         }
         Key counterKey = MetadataKeys.brokerIncarnation(profile.brokerId());
         byte[] count = MetadataJson.encodeNumber(broker.incarnation());
@@ -534,7 +449,7 @@ public final class BrokerSession {
                         return;
                     }
                     if (failure instanceof OutcomeUnknownException) {
-                        // The session is kept: if the write went through, the next look finds it owned by this session.
+                        // Keep the session: if the write committed, the next read finds that it owns the key.
                         events.attemptFailed(failure);
                         Session with = session;
                         if (with != null) {
@@ -546,7 +461,7 @@ public final class BrokerSession {
                 });
     }
 
-    private void refuse(String reason) {
+    private void reject(String reason) {
         endAttempt();
         state = State.CLOSED;
         events.rejected(reason);

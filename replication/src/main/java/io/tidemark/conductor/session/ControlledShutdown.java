@@ -15,48 +15,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a broker leaves the cluster in good order: it says that it leaves, goes on serving until others have taken over,
- * and only then ends its registration. Owned by the conductor.
+ * Marks the broker as LEAVING, keeps serving until other brokers have taken over, and then deregisters. On seeing
+ * LEAVING, the controller moves the broker's leaderships and each leader removes it from the ISR.
  *
- * <table>
- * <caption>Transitions</caption>
- * <tr><th>from</th><th>to</th><th>when</th></tr>
- * <tr><td>STAYING</td><td>HANDING_OVER</td><td>the broker is asked to close</td></tr>
- * <tr><td>HANDING_OVER</td><td>ENDED</td><td>its registration says LEAVING, it leads nothing that a running member of
- *     the ISR could lead, and it is in no ISR of a running leader; or its registration was lost; or the time is
- *     over</td></tr>
- * <tr><td>STAYING</td><td>ENDED</td><td>it is asked to close and is not registered</td></tr>
- * </table>
+ * <p>The handover ends when the broker leads no partition that a running ISR member could lead and is in no running
+ * leader's ISR. It also ends if the registration is lost or the timeout passes, as in a coordination outage.
  *
- * <p>The controller moves the leadership away (and drops the broker in the same write), each leader drops it from its
- * ISR: both see LEAVING in the registration. What nobody else could lead stays until the end. With the coordination
- * service away nothing can be handed over, and the time limit ends the waiting.
- *
- * <p>Source: KIP-841 (a broker that shuts down is in no ISR); KAFKA-9189 (a close never waits for the service alone).
+ * <p>Source: KIP-841 (a broker that shuts down is in no ISR); KAFKA-9189 (shutdown must not block on coordination).
  */
 public final class ControlledShutdown {
-    /** Pause between two looks at all records. */
-    private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** What the conductor does about it. Called on the conductor. */
+    /** The conductor's part of the shutdown. */
     public interface Host {
-        /** No more ISR changes and no campaign are begun: this broker is about to leave. */
+        /** The handover has started: stop proposing ISR changes and campaigning. */
         void leaving();
 
-        /**
-         * Everything that rests on the registration ends, then the registration.
-         *
-         * @return completes when the registration is gone; fails if the service did not confirm that
-         */
+        /** Stops serving and deregisters. Fails if the store does not confirm the removal. */
         CompletionStage<Void> end();
 
-        /**
-         * A call failed and is tried again.
-         *
-         * @param cause why
-         */
         void attemptFailed(Throwable cause);
     }
 
@@ -70,19 +49,9 @@ public final class ControlledShutdown {
     private boolean isAnnouncing;
     private boolean isEnded;
     private long announceNs;
-    private long nextLookNs;
+    private long nextCheckNs;
     private long deadlineNs;
 
-    /**
-     * The broker stays.
-     *
-     * @param brokerId this broker
-     * @param timeoutNs how long the others may take to take over
-     * @param view the known brokers and records
-     * @param session the registration
-     * @param calls continues its calls on the conductor
-     * @param host the conductor
-     */
     public ControlledShutdown(
             int brokerId, long timeoutNs, ClusterView view, BrokerSession session, CoordinationCalls calls, Host host) {
         this.brokerId = brokerId;
@@ -93,12 +62,7 @@ public final class ControlledShutdown {
         this.host = host;
     }
 
-    /**
-     * Begins to leave.
-     *
-     * @param nowNs now
-     * @param onLeft completes when the registration is gone; fails if the service did not confirm that
-     */
+    /** Starts the shutdown; {@code onLeft} receives the result of {@link Host#end}. */
     public void begin(long nowNs, CompletableFuture<Void> onLeft) {
         if (result != null) {
             return;
@@ -106,7 +70,7 @@ public final class ControlledShutdown {
         result = onLeft;
         deadlineNs = nowNs + timeoutNs;
         announceNs = nowNs;
-        nextLookNs = nowNs;
+        nextCheckNs = nowNs;
         if (session.registration() == null) {
             end();
             return;
@@ -115,21 +79,10 @@ public final class ControlledShutdown {
         var unused = tick(nowNs);
     }
 
-    /**
-     * Whether the broker is about to leave and still serves.
-     *
-     * @return true from the wish to close to the end of the registration
-     */
     public boolean isInFlight() {
         return result != null && !isEnded;
     }
 
-    /**
-     * Moves on.
-     *
-     * @param nowNs now
-     * @return count of things done
-     */
     public int tick(long nowNs) {
         if (!isInFlight()) {
             return 0;
@@ -146,11 +99,11 @@ public final class ControlledShutdown {
         if (!isAnnounced) {
             return announce(nowNs);
         }
-        if (nextLookNs - nowNs > 0) {
+        if (nextCheckNs - nowNs > 0) {
             return 0;
         }
-        nextLookNs = nowNs + LOOK_NS;
-        if (holdsWhatOthersCanTake(registration.self())) {
+        nextCheckNs = nowNs + CHECK_INTERVAL_NS;
+        if (isHandoverPending(registration.self())) {
             return 0;
         }
         end();
@@ -170,7 +123,7 @@ public final class ControlledShutdown {
         return 1;
     }
 
-    private boolean holdsWhatOthersCanTake(Replica self) {
+    private boolean isHandoverPending(Replica self) {
         Map<Integer, BrokerRegistration> brokers = view.registrations();
         for (PartitionId id : view.partitions()) {
             VersionedRecord record = view.record(id);

@@ -1,6 +1,8 @@
 /**
- * One life of a broker: its session, its registration, the lease that lets it acknowledge, and its departure. {@link
- * io.tidemark.conductor.session.BrokerSession} keeps it registered. Owned by the conductor's thread.
+ * The broker's session, registration, lease and controlled shutdown. Start at {@link
+ * io.tidemark.conductor.session.BrokerSession}. Confined to the conductor's thread.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.conductor.session;

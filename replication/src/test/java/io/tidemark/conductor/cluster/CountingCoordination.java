@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 /** Counts the calls of a client, and keeps writes back on request, as a slow service would. */
 public final class CountingCoordination implements Coordination {
     private final Coordination client;
-    private final UnaryOperator<Txn> onTheWay;
+    private final UnaryOperator<Txn> interceptor;
     private final List<Runnable> held = new ArrayList<>();
     private boolean isHolding;
     public int reads;
@@ -36,10 +36,10 @@ public final class CountingCoordination implements Coordination {
         this(client, txn -> txn);
     }
 
-    /** What is written may be changed on its way. */
-    public CountingCoordination(Coordination client, UnaryOperator<Txn> onTheWay) {
+    /** The operator can modify each transaction in flight. */
+    public CountingCoordination(Coordination client, UnaryOperator<Txn> interceptor) {
         this.client = client;
-        this.onTheWay = onTheWay;
+        this.interceptor = interceptor;
     }
 
     /** From now on nothing is written before {@link #release}. */
@@ -71,11 +71,11 @@ public final class CountingCoordination implements Coordination {
     public CompletionStage<TxnResult> commit(Txn txn) {
         writes++;
         if (!isHolding) {
-            return client.commit(onTheWay.apply(txn));
+            return client.commit(interceptor.apply(txn));
         }
         CompletableFuture<TxnResult> result = new CompletableFuture<>();
         held.add(() -> {
-            var unused = client.commit(onTheWay.apply(txn)).whenComplete((done, failure) -> {
+            var unused = client.commit(interceptor.apply(txn)).whenComplete((done, failure) -> {
                 if (failure == null) {
                     result.complete(done);
                 } else {

@@ -14,7 +14,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A network in memory whose other ends are played by the test: nothing happens unless the test says so. */
+/** An in-memory transport whose peers are driven by the test. */
 public final class FakeTransport implements Transport {
     private final List<FakeConnection> connections = new ArrayList<>();
 
@@ -34,12 +34,12 @@ public final class FakeTransport implements Transport {
 
     @Override
     public void park(long timeoutNs) {
-        throw new UnsupportedOperationException("nobody waits in a test");
+        throw new UnsupportedOperationException("tests never park");
     }
 
     @Override
     public void wakeUp() {
-        // Nobody sleeps.
+        // Tests never park.
     }
 
     @Override
@@ -148,7 +148,7 @@ public final class FakeTransport implements Transport {
 
         @Override
         public void flush() {
-            // What is sent has arrived.
+            // Sends are not buffered.
         }
 
         @Override

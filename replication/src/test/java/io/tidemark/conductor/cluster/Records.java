@@ -42,7 +42,7 @@ public final class Records {
                 7000 + id,
                 1,
                 "",
-                "folder-" + id,
+                "storage-" + id,
                 BrokerRegistration.Status.RUNNING);
     }
 
@@ -65,7 +65,7 @@ public final class Records {
                 .update(entry.key(), MetadataJson.encode(state), entry.version())
                 .build());
         if (!result.isCommitted()) {
-            throw new AssertionError("the test's own write was refused: " + result);
+            throw new AssertionError("the test's own write was rejected: " + result);
         }
     }
 

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a person writes below /admin, and moves whose controller is lost at each of its writes. The partition is on
- * brokers 1, 2 and 3; brokers 4, 5 and 6 are there too. Brokers 7 and 8 run for controller.
+ * Requests under /admin, and controller failures during a reassignment. The partition is on brokers 1 to 3, brokers 4
+ * to 6 are spare, and brokers 7 and 8 campaign for controller.
  */
 class AdminInboxesTest {
     private static final Replica ONE = new Replica(1, 1);
@@ -63,7 +63,7 @@ class AdminInboxesTest {
 
     private ControllerNode elect(int id) {
         ControllerNode node = new ControllerNode(cluster, id);
-        cluster.await("in office", node.driver::isInOffice);
+        cluster.await("active controller", node.driver::isActive);
         return node;
     }
 
@@ -80,7 +80,7 @@ class AdminInboxesTest {
 
     // The inbox is emptied once the record has the target, long before the move is over.
     @Test
-    void shouldMoveReplicasAsAPersonWrites() {
+    void shouldMoveReplicasOnAnInboxRequest() {
         elect(7);
         isGrowing = false;
         cluster.put(MetadataKeys.REASSIGN_PARTITIONS, TO_456);
@@ -97,7 +97,7 @@ class AdminInboxesTest {
         assertEquals(1, moved.leaderEpoch());
     }
 
-    // The inbox was written while nobody was controller.
+    // The request is written while there is no controller.
     @Test
     void shouldTakeWhatItFindsAtTakeOver() {
         cluster.put(MetadataKeys.REASSIGN_PARTITIONS, TO_456);
@@ -134,9 +134,9 @@ class AdminInboxesTest {
                 node.rejections.toString());
     }
 
-    // CP-08: a text that is nothing at all is reported and taken away; the next one counts.
+    // CP-08: a malformed value is reported and deleted, and the next one is handled.
     @Test
-    void shouldTakeAwayWhatItCannotRead() {
+    void shouldDeleteAMalformedRequest() {
         ControllerNode node = elect(7);
         cluster.put(MetadataKeys.REASSIGN_PARTITIONS, "move everything, please");
         cluster.await("inbox is empty", () -> isGone(MetadataKeys.REASSIGN_PARTITIONS));
@@ -146,7 +146,6 @@ class AdminInboxesTest {
         cluster.await("moved", this::isMoved);
     }
 
-    // A strange key below /admin is somebody else's.
     @Test
     void shouldLeaveOtherKeysAlone() {
         ControllerNode node = elect(7);
@@ -160,7 +159,7 @@ class AdminInboxesTest {
 
     // By hand, for one partition and for all; a replica that is not in sync is not elected.
     @Test
-    void shouldElectPreferredLeadersAsAPersonWrites() {
+    void shouldElectPreferredLeadersOnAnInboxRequest() {
         Records.overwrite(cluster, Records.state(ONE, TWO, THREE).withLeader(TWO, List.of(ONE, TWO, THREE), List.of()));
         ControllerNode node = elect(7);
         for (String text : List.of("{\"partitions\":[{\"topic\":\"orders\",\"partition\":0}]}", "{}")) {
@@ -180,16 +179,14 @@ class AdminInboxesTest {
         assertEquals(1, node.rejections.size());
     }
 
-    /** What becomes of a write. */
     private enum Fault {
         LOST,
-        ANSWER_LOST,
+        REPLY_LOST,
         DELAYED
     }
 
-    // C-02, CP-08: the controller is lost at each of its writes of a move (the note of the target, the emptying of the
-    // inbox, the switch), which is lost, or lands and nobody hears of it, or lands under its successor. The next one
-    // ends the job, whatever stood in the store; the old one's delayed write changes nothing.
+    // C-02, CP-08: the controller fails at each write of a reassignment (target, inbox deletion, switch). The write is
+    // lost, commits without a reply, or arrives in the next term. The next controller finishes the reassignment.
     @Test
     void shouldEndTheMoveWhateverWriteTheControllerIsLostAt() {
         int struck = 0;
@@ -209,7 +206,7 @@ class AdminInboxesTest {
         ControllerNode first = elect(7);
         switch (fault) {
             case LOST -> cluster.faults().dropRequest(first.client, write);
-            case ANSWER_LOST -> cluster.faults().dropReply(first.client, write);
+            case REPLY_LOST -> cluster.faults().dropReply(first.client, write);
             case DELAYED -> cluster.faults().delayRequest(first.client, write);
         }
         cluster.put(MetadataKeys.REASSIGN_PARTITIONS, TO_456);
@@ -228,8 +225,8 @@ class AdminInboxesTest {
         return true;
     }
 
-    // CP-08: a target that is dead for good holds the move up, visibly, and a cancel takes it back. The controller is
-    // lost at the cancel's write; who asked asks again.
+    // CP-08: a dead target blocks the reassignment until it is cancelled. The controller fails during the cancellation,
+    // and the caller retries.
     @Test
     void shouldCancelAMoveWhoseTargetIsDead() {
         for (Fault fault : Fault.values()) {
@@ -249,18 +246,18 @@ class AdminInboxesTest {
             assertEquals(List.of(4, 5, 6), Records.stored(cluster).target());
             switch (fault) {
                 case LOST -> cluster.faults().dropNextRequest(first.client);
-                case ANSWER_LOST -> cluster.faults().dropNextReply(first.client);
+                case REPLY_LOST -> cluster.faults().dropNextReply(first.client);
                 case DELAYED -> cluster.faults().delayRequest(first.client, 1);
             }
             first.failures.clear();
-            var unanswered = first.admin(cancel());
+            var pending = first.admin(cancel());
             cluster.await("strikes", () -> !first.failures.isEmpty());
             first.kill();
-            assertEquals(List.of(), unanswered);
+            assertEquals(List.of(), pending);
 
             ControllerNode next = elect(8);
             List<AdminResult> results = next.admin(cancel());
-            cluster.await("answered", () -> !results.isEmpty());
+            cluster.await("a reply", () -> !results.isEmpty());
             if (fault == Fault.DELAYED) {
                 cluster.faults().deliverDelayed(first.client);
                 cluster.advance(Duration.ofSeconds(1));
@@ -272,7 +269,7 @@ class AdminInboxesTest {
             assertEquals(List.of(), state.target());
             PartitionResult result =
                     ((AdminResult.Partitions) results.get(0)).results().get(0);
-            boolean hadLanded = fault == Fault.ANSWER_LOST;
+            boolean hadLanded = fault == Fault.REPLY_LOST;
             assertEquals(
                     hadLanded ? PartitionResult.Outcome.NO_CHANGE : PartitionResult.Outcome.DONE, result.outcome());
         }

@@ -72,17 +72,16 @@ class ControllerDriverTest {
         assertTrue(first.events.get(1).startsWith("left 1"), first.events.toString());
     }
 
-    // CO-05: the key is deleted by hand while in office.
+    // CO-05: an operator deletes the active controller's key.
     @Test
-    void shouldResignAndRunAgainWhenItsKeyIsTakenAway() {
+    void shouldResignAndRunAgainWhenItsKeyIsDeleted() {
         ControllerNode node = new ControllerNode(cluster, 1);
         cluster.await("elected", () -> node.events.contains("elected 1"));
 
         cluster.delete(MetadataKeys.CONTROLLER);
         cluster.await("elected again", () -> node.events.contains("elected 2"));
 
-        assertEquals(
-                List.of("elected 1", "left 1: the key of the controller was taken away", "elected 2"), node.events);
+        assertEquals(List.of("elected 1", "left 1: the controller key was deleted", "elected 2"), node.events);
     }
 
     // A broker's registration vanishes: leadership of its partitions moves, in the same write that drops it.
@@ -113,7 +112,7 @@ class ControllerDriverTest {
         cluster.await("elected", () -> node.events.contains("elected 1"));
         assertFalse(
                 new ControllerNode(cluster, 3).driver.processDead(ONE, List.of(TWO, THREE)),
-                "another broker is in office");
+                "another broker is the controller");
 
         assertTrue(node.driver.processDead(ONE, List.of(TWO)));
         cluster.settle();
@@ -151,7 +150,7 @@ class ControllerDriverTest {
                 MetadataKeys.brokerId(1),
                 new String(
                         MetadataJson.encode(new BrokerRegistration(
-                                1, 9, 1, 1, "10.0.0.1", 7001, 1, "", "folder-1", BrokerRegistration.Status.RUNNING)),
+                                1, 9, 1, 1, "10.0.0.1", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 
@@ -160,7 +159,7 @@ class ControllerDriverTest {
         assertFalse(moved.isr().contains(ONE), moved.toString());
     }
 
-    // CP-13: the leader was dead before the controller took office.
+    // CP-13: the leader died before the controller was elected.
     @Test
     void shouldMoveLeadershipWhenTheLeaderWasDeadBeforeTheElection() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
@@ -173,7 +172,7 @@ class ControllerDriverTest {
         assertEquals(List.of("elected 1"), node.events);
     }
 
-    // CP-13: nobody who may lead is there; the partition waits, and gets a leader as soon as one comes.
+    // CP-13: the partition waits until an electable replica registers.
     @Test
     void shouldWaitForAReplicaThatMayLead() {
         Records.store(cluster, Records.state(ONE, TWO));
@@ -188,10 +187,9 @@ class ControllerDriverTest {
         assertEquals(TWO, Records.stored(cluster).leader());
     }
 
-    // CP-01: a controller is paused past its session, another one is elected and changes leaders; then the first one
-    // goes on with what it had queued. Everything it writes conflicts, and what the second one decided stays.
+    // CP-01: a controller is paused past its session and replaced. When it resumes, all its queued writes conflict.
     @Test
-    void shouldChangeNothingWhenADeposedControllerGoesOn() {
+    void shouldChangeNothingWhenAnEvictedControllerGoesOn() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
         ControllerNode paused = new ControllerNode(cluster, 2);
         register(1);
@@ -204,7 +202,7 @@ class ControllerDriverTest {
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
         PartitionState decided = Records.stored(cluster);
 
-        // The zombie wakes up with its queue: the same news, which it judges as if it were in office.
+        // The zombie handles its queued events as if it were still the controller.
         paused.wakeUpAsZombie();
         cluster.advance(Duration.ofSeconds(2));
 
@@ -239,7 +237,7 @@ class ControllerDriverTest {
         }
     }
 
-    // Another controller's topic of the same name came first, and this one has not heard of it yet.
+    // Another controller created the topic, and this one has not seen it yet.
     @Test
     void shouldSayThatTheTopicExistsWhenItsNameWasTakenMeanwhile() {
         ControllerNode node = new ControllerNode(cluster, 1);
@@ -279,9 +277,9 @@ class ControllerDriverTest {
         assertTrue(node.admin(topic("orders")).get(0) instanceof AdminResult.Exists);
     }
 
-    // The answer to the write is lost, or the write is: what landed is found, and the rest is written.
+    // The write or its reply is lost; the retry writes only what is missing.
     @Test
-    void shouldCreateTheTopicAlthoughTheAnswerIsLost() {
+    void shouldCreateTheTopicAlthoughTheReplyIsLost() {
         ControllerNode node = new ControllerNode(cluster, 1);
         register(2, 3);
         cluster.await(
@@ -301,9 +299,9 @@ class ControllerDriverTest {
         assertEquals(2, node.failures.size());
     }
 
-    // A request is on its way when the office ends: the client is sent to the next controller.
+    // The client of a request in flight is redirected to the next controller.
     @Test
-    void shouldAnswerPendingRequestsWhenTheOfficeEnds() {
+    void shouldCompletePendingRequestsWhenTheTermEnds() {
         ControllerNode node = new ControllerNode(cluster, 1);
         register(2, 3);
         cluster.await(
@@ -319,7 +317,7 @@ class ControllerDriverTest {
         assertEquals(List.of("null"), replies);
     }
 
-    // A write of the controller has an unknown outcome: the partition is read, and decided anew.
+    // After an unknown outcome the controller reads the state and decides again.
     @Test
     void shouldMoveLeadershipWhenTheFirstWriteIsLost() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
@@ -336,7 +334,7 @@ class ControllerDriverTest {
     }
 
     @Test
-    void shouldNotMoveTwiceWhenTheAnswerToTheFirstWriteIsLost() {
+    void shouldNotMoveTwiceWhenTheReplyToTheFirstWriteIsLost() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
         ControllerNode node = new ControllerNode(cluster, 2);
         register(1, 3);
@@ -351,7 +349,7 @@ class ControllerDriverTest {
         assertEquals(Records.stored(cluster), node.known(P0));
     }
 
-    // The leader changes the ISR between the controller's look and its write: the write conflicts and is made anew.
+    // The leader changes the ISR between the controller's read and its write.
     @Test
     void shouldDecideAgainWhenTheLeaderWroteMeanwhile() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
@@ -362,7 +360,7 @@ class ControllerDriverTest {
         PartitionState shrunk = Records.stored(cluster).withIsr(List.of(ONE, THREE), List.of());
         Records.overwrite(cluster, shrunk);
 
-        // The news of the broker comes by its own watch, while that of the record is still on its way.
+        // The broker watch fires before the topic watch.
         node.brokersSeen(Map.of(2, node.self, 3, Records.broker(3, 3)));
         cluster.settle();
 
@@ -370,9 +368,8 @@ class ControllerDriverTest {
         assertEquals(List.of(THREE), Records.stored(cluster).isr());
     }
 
-    // One broken value harms no other.
     @Test
-    void shouldPassOverAValueThatItCannotRead() {
+    void shouldSkipAMalformedValue() {
         Records.store(cluster, Records.state(ONE, TWO, THREE));
         cluster.put(MetadataKeys.topic("other"), "{\"leader\":7}");
         ControllerNode node = new ControllerNode(cluster, 2);

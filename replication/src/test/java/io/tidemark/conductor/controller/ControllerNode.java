@@ -13,9 +13,9 @@ import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicState;
@@ -38,6 +38,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** One broker that runs for controller. */
@@ -50,7 +51,7 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
     final List<MetadataFormatException> broken = new ArrayList<>();
     final ClusterView view = new ClusterView();
     final FakeTransport transport = new FakeTransport();
-    private final Handshakes hellos;
+    private final Handshakes handshakes;
     final BrokerRegistration self;
     final Coordination client;
     final CountingCoordination counted;
@@ -64,13 +65,13 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
         this(cluster, id, txn -> txn);
     }
 
-    /** What it writes may be changed on its way. */
-    ControllerNode(VirtualCluster cluster, int id, UnaryOperator<Txn> onTheWay) {
+    /** The operator can modify each transaction in flight. */
+    ControllerNode(VirtualCluster cluster, int id, UnaryOperator<Txn> interceptor) {
         this.cluster = cluster;
         self = Records.broker(id, id);
-        hellos = new Handshakes(id);
+        handshakes = new Handshakes(id);
         client = cluster.client("broker-" + id);
-        counted = new CountingCoordination(client, onTheWay);
+        counted = new CountingCoordination(client, interceptor);
         session = client.openSession(VirtualCluster.TTL).toCompletableFuture().join();
         KnownBroker known = Records.register(cluster, self);
         ConductorQueue queue = cluster.queue("conductor-" + id);
@@ -81,10 +82,7 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
                 queue.execute(command);
             }
         };
-        driver = new ControllerDriver(
-                new ControllerDriver.Parts(id, counted, pausable, view, ControllerSettings.DEFAULT, cluster.random()),
-                this,
-                this);
+        driver = new ControllerDriver(id, counted, pausable, this, this);
         BrokersWatch.open(counted, id, pausable, this);
         cluster.settle();
         driver.registered(
@@ -105,14 +103,14 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
         });
     }
 
-    /** Asks it for a change, without waiting for brokers; gives the results as they come. */
-    List<AdminResult> admin(ControllerRequest wish) {
+    /** Submits a request without waiting for brokers. The returned list receives the result. */
+    List<AdminResult> admin(ControllerRequest request) {
         List<AdminResult> results = new ArrayList<>();
-        assertEquals(true, driver.admin(wish, 0, results::add));
+        assertEquals(true, driver.admin(request, 0, results::add));
         return results;
     }
 
-    /** Stops it for good, as the death of its process would. */
+    /** Simulates a process crash. */
     void kill() {
         isPaused = true;
         cluster.faults().partition(client);
@@ -129,7 +127,7 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
         isPaused = true;
     }
 
-    /** Goes on; the news that came during the pause is handled before the end of the office is noticed. */
+    /** Resumes, and handles the queued events before noticing that the term has ended. */
     void wakeUpAsZombie() {
         isPaused = false;
         List.copyOf(whilePaused).forEach(Runnable::run);
@@ -152,8 +150,8 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
     }
 
     @Override
-    public Handshakes hellos() {
-        return hellos;
+    public Handshakes handshakes() {
+        return handshakes;
     }
 
     @Override
@@ -172,7 +170,7 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
     }
 
     @Override
-    public void brokenValue(MetadataFormatException value) {
+    public void malformedValue(MetadataFormatException value) {
         broken.add(value);
     }
 
@@ -233,5 +231,20 @@ final class ControllerNode implements ControllerContext, ControllerDriver.Events
         events.add("left " + epoch + ": " + reason);
         view.publish();
         assertEquals(ClusterImage.NO_CONTROLLER, view.image().controllerBroker());
+    }
+
+    @Override
+    public ControllerSettings settings() {
+        return ControllerSettings.DEFAULT;
+    }
+
+    @Override
+    public ClusterView view() {
+        return view;
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return cluster.random();
     }
 }

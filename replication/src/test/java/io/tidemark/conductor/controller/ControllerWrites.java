@@ -9,10 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
 
-/**
- * What becomes of a controller's decision about a partition: one that is in office reads the record from a store in
- * memory, which moves on before the transaction arrives. The same case is tried once.
- */
+/** Runs a controller against an in-memory store that changes while its write is in flight. Caches each result. */
 public final class ControllerWrites {
     /** Holds no replica. */
     private static final int CONTROLLER = 99;
@@ -29,11 +26,7 @@ public final class ControllerWrites {
     private final IntPredicate conditions;
     private final Map<Case, PartitionState> tried = new HashMap<>();
 
-    /**
-     * Begins with no case tried.
-     *
-     * @param conditions which of a transaction's conditions reach the store, by their places
-     */
+    /** The predicate selects, by index, the transaction conditions that the store checks. */
     public ControllerWrites(IntPredicate conditions) {
         this.conditions = conditions;
     }
@@ -58,14 +51,14 @@ public final class ControllerWrites {
             one.seen().forEach(broker -> Records.register(cluster, broker));
             ControllerNode controller = new ControllerNode(
                     cluster, CONTROLLER, txn -> isAboutRecords(txn) ? cluster.with(conditions, txn) : txn);
-            cluster.await("a controller in office", controller.driver::isInOffice);
+            cluster.await("an active controller", controller.driver::isActive);
             controller.counted.hold();
             Records.store(cluster, one.known());
             cluster.settle();
             if (!one.stored().equals(one.known())) {
                 Records.overwrite(cluster, one.stored());
             }
-            // What it decides after a conflict is another decision.
+            // A decision after a conflict is a separate case.
             controller.counted.release(1);
             return Records.stored(cluster);
         }

@@ -39,7 +39,7 @@ class DelayedTasksTest {
         assertFalse(tasks.isWaiting());
     }
 
-    // A task that asks for another one waits anew; several run in their order.
+    // A task submitted by another task gets its own delay.
     @Test
     void shouldRunTasksInTheirOrder() {
         tasks.execute(() -> {

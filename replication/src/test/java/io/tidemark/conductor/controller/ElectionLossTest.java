@@ -28,15 +28,14 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /**
- * Elections whose controller is lost at each of its writes, which is lost, or applied, or still on its way (C-02).
- * Three partitions, each on the brokers 8 and 9, so three writes.
+ * C-02: the controller fails at each write of an election, which is lost, applied or delayed. There are three
+ * partitions on brokers 8 and 9, so three writes.
  */
 class ElectionLossTest {
     private static final int PARTITIONS = 3;
     private static final Replica EIGHT = new Replica(8, 8);
     private static final Replica NINE = new Replica(9, 9);
 
-    // A broker dies, and the controller while it moves the leaderships: each moves once, whoever does it.
     @Test
     void shouldMoveEachLeadershipOnceWhenTheControllerDiesAtAnyWriteOfAFailover() {
         atEachWrite((world, fault) -> {
@@ -49,11 +48,11 @@ class ElectionLossTest {
                     () -> states(world).stream()
                             .allMatch(state -> state.leader().equals(NINE)));
             states(world).forEach(state -> assertEquals(1, state.leaderEpoch(), state.toString()));
-            assertTrue(next.driver.isInOffice());
+            assertTrue(next.driver.isActive());
         });
     }
 
-    // Somebody asks for the preferred leaders, gets no answer, and asks again.
+    // The caller gets no reply and retries.
     @Test
     void shouldElectPreferredLeadersOnceWhenTheControllerDiesAtAnyWrite() {
         atEachWrite((world, fault) -> {
@@ -70,7 +69,7 @@ class ElectionLossTest {
         });
     }
 
-    // The same for leaders that may lack records: the loss is noted once.
+    // The loss is recorded once.
     @Test
     void shouldElectUncleanlyOnceWhenTheControllerDiesAtAnyWrite() {
         atEachWrite((world, fault) -> {
@@ -93,7 +92,7 @@ class ElectionLossTest {
     }
 
     private interface Scenario {
-        void tell(World world, Runnable fault);
+        void send(World world, Runnable fault);
     }
 
     private static void atEachWrite(Scenario scenario) {
@@ -113,7 +112,7 @@ class ElectionLossTest {
                             TopicConfig.DEFAULT)));
                     assertTrue(created instanceof AdminResult.Done, created.toString());
                     world.cluster.settle();
-                    scenario.tell(world, () -> fault.inject(world, write));
+                    scenario.send(world, () -> fault.inject(world, write));
                 } catch (AssertionError failed) {
                     throw new AssertionError("fault=" + fault + ", write=" + nth + ": " + failed.getMessage(), failed);
                 }

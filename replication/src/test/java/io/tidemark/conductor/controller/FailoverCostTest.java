@@ -26,7 +26,7 @@ class FailoverCostTest {
     private static final int PARTITIONS = 1_000;
     private static final int BROKERS = 5;
 
-    /** Brokers, topics, the office's own key, the inboxes, and the election's. */
+    /** Brokers, topics, the controller key, the inboxes and the election. */
     private static final int WATCHES_MAX = 6;
 
     private static final int ELECTION_CALLS_MAX = 5;
@@ -48,7 +48,7 @@ class FailoverCostTest {
 
     private ControllerNode elect(int id) {
         ControllerNode node = new ControllerNode(cluster, id);
-        cluster.await("in office", node.driver::isInOffice);
+        cluster.await("active controller", node.driver::isActive);
         return node;
     }
 
@@ -79,9 +79,8 @@ class FailoverCostTest {
         }
     }
 
-    // C-08, CO-15: one write for each partition that the dead broker led, all of them before the first answer, no read,
-    // no watch; answers in any order; one that conflicts costs one read and delays no other. CP-16: the leaderships
-    // spread over all that are left.
+    // C-08, CO-15: one concurrent write per affected partition, with no reads or new watches. A conflict costs one read
+    // and delays no other write. CP-16: leaderships spread over the remaining brokers.
     @Test
     void shouldMoveAllLeadershipsInOnePass() {
         ControllerNode node = elect(1);
@@ -126,8 +125,7 @@ class FailoverCostTest {
         assertTrue(Collections.max(gained) <= 2 * Collections.min(gained), "gained=" + gained);
     }
 
-    // CO-15: 5 000 partitions, and a service that takes 500 writes a second. The fail-over takes as long as its writes,
-    // no write is made twice, and the controller stays in office all the time.
+    // CO-15: 5,000 partitions at 500 writes per second. No write is repeated, and the controller keeps its term.
     @Test
     void shouldMoveLeadershipsAsFastAsASlowServiceTakesWrites() {
         ControllerNode node = elect(1);
@@ -150,7 +148,7 @@ class FailoverCostTest {
         assertEquals(led, node.counted.writes - writes);
         long tookMs = (cluster.nowNs() - beganNs) / 1_000_000;
         assertTrue(tookMs <= led * 2L + 10, "tookMs=" + tookMs + ", led=" + led);
-        assertTrue(node.driver.isInOffice());
+        assertTrue(node.driver.isActive());
     }
 
     // CP-13: a controller that starts among 1 000 partitions of which some have dead leaders writes these, and reads

@@ -24,11 +24,11 @@ class ReplicaRepliesTest {
     private final List<Set<Integer>> ends = new ArrayList<>();
 
     @Test
-    void shouldEndWhenEveryReplicaHasAnswered() {
+    void shouldEndWhenEveryReplicaHasReplied() {
         replies.await(replies.listen(change(), 1), 100, ends::add);
-        replies.taken(2, List.of(record(Records.TOPIC)));
+        replies.acknowledged(2, List.of(record(Records.TOPIC)));
         assertEquals(0, replies.tick(50));
-        replies.taken(3, List.of(record(Records.TOPIC)));
+        replies.acknowledged(3, List.of(record(Records.TOPIC)));
 
         assertEquals(1, replies.tick(50));
         assertEquals(List.of(Set.of()), ends);
@@ -36,9 +36,9 @@ class ReplicaRepliesTest {
     }
 
     @Test
-    void shouldNameWhoDidNotAnswerInTime() {
+    void shouldListBrokersThatTimedOut() {
         replies.await(replies.listen(change(), 1), 100, ends::add);
-        replies.taken(2, List.of(record(Records.TOPIC)));
+        replies.acknowledged(2, List.of(record(Records.TOPIC)));
         assertEquals(0, replies.tick(99));
         assertTrue(replies.isBusy());
 
@@ -46,23 +46,23 @@ class ReplicaRepliesTest {
         assertEquals(List.of(Set.of(3)), ends);
     }
 
-    // The watch showed the records before the answer to the write came, and broker 2 was quick.
+    // The watch delivers the states, and broker 2 acknowledges them, before the write returns.
     @Test
-    void shouldCountAnAnswerThatCameBeforeTheWriteWasKnownToBeDone() {
+    void shouldCountAReplyThatCameBeforeTheWriteWasKnownToBeDone() {
         ReplicaReplies.Wait wait = replies.listen(change(), 1);
-        replies.taken(2, List.of(record(Records.TOPIC)));
+        replies.acknowledged(2, List.of(record(Records.TOPIC)));
         assertFalse(replies.isBusy());
         assertEquals(0, replies.tick(200));
 
         replies.await(wait, 300, ends::add);
-        replies.taken(3, List.of(record(Records.TOPIC)));
+        replies.acknowledged(3, List.of(record(Records.TOPIC)));
 
         assertEquals(1, replies.tick(250));
         assertEquals(List.of(Set.of()), ends);
     }
 
     @Test
-    void shouldForgetWhatNobodyWaitsFor() {
+    void shouldForgetAnAbandonedWait() {
         ReplicaReplies.Wait wait = replies.listen(change(), 1);
         replies.await(wait, 100, ends::add);
         replies.forget(wait);
@@ -72,13 +72,12 @@ class ReplicaRepliesTest {
         assertEquals(List.of(), ends);
     }
 
-    // What a broker says about an earlier topic of the same name is no answer for this one.
     @Test
-    void shouldNotTakeAnAnswerForAnotherTopicOfTheSameName() {
+    void shouldNotTakeAReplyForAnotherTopicOfTheSameName() {
         TopicState earlier = new TopicState("orders", new UUID(0x4000, 6), 1, 3, 2, Durability.REPLICATED);
         replies.await(replies.listen(change(), 1), 100, ends::add);
-        replies.taken(2, List.of(record(earlier)));
-        replies.taken(3, List.of(record(earlier)));
+        replies.acknowledged(2, List.of(record(earlier)));
+        replies.acknowledged(3, List.of(record(earlier)));
 
         replies.tick(100);
 

@@ -37,11 +37,11 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Broker 1 is controller and sends records to broker 2. */
-class StatePublisherTest implements BrokerLink.Office {
+class StatePublisherTest implements BrokerLink.Context {
     private static final Replica ONE = new Replica(1, 1);
 
     private final FakeTransport transport = new FakeTransport();
-    private final Handshakes hellos = new Handshakes(1);
+    private final Handshakes handshakes = new Handshakes(1);
     private final ClusterView view = new ClusterView();
     private final StatePublisher publisher = new StatePublisher(this, new SplittableRandom(3));
     private final List<Long> supersededBy = new ArrayList<>();
@@ -50,7 +50,6 @@ class StatePublisherTest implements BrokerLink.Office {
     private final List<String> ends = new ArrayList<>();
     private long nowNs = 77;
 
-    /** What one request said. */
     private record Sent(long correlationId, long epoch, boolean full, Map<PartitionId, PartitionState> states) {}
 
     // A broker that connects gets everything, in one or more requests, the last of which says so.
@@ -95,7 +94,6 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(4, decoder.controllerEpoch());
     }
 
-    // Many changes of one partition while a request is under way: the newest is sent, once.
     @Test
     void shouldSendOnlyTheNewestRecordWhenThereWereManyMeanwhile() {
         FakeConnection connection = connect(2, 1);
@@ -117,7 +115,6 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(3, connection.sent().size());
     }
 
-    // Only what a broker was sent and has answered counts as known to it.
     @Test
     void shouldTellWhatABrokerHasTaken() {
         view.apply(record(5, 0));
@@ -177,9 +174,9 @@ class StatePublisherTest implements BrokerLink.Office {
         return partitions;
     }
 
-    // A quiet controller is heard of nevertheless, so that brokers need not read everything again.
+    // Heartbeats keep brokers from reading all metadata again.
     @Test
-    void shouldSayThatItIsThereWhenItIsQuietForLong() {
+    void shouldSendHeartbeatsWhenIdle() {
         FakeConnection connection = connect(2, 1);
         connection.receive(reply(last(connection), ErrorCode.NONE, 4));
 
@@ -198,9 +195,9 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(List.of(6L), supersededBy);
     }
 
-    // The port was taken over by a later life that is not registered yet.
+    // The port belongs to a later incarnation that is not registered yet.
     @Test
-    void shouldSendNothingWhenAnotherIncarnationAnswers() {
+    void shouldSendNothingWhenAnotherIncarnationReplies() {
         publisher.onBrokers(Map.of(2, Records.broker(2, 1)), nowNs);
         pass(Duration.ofMillis(1));
         FakeConnection connection = transport.last();
@@ -211,9 +208,9 @@ class StatePublisherTest implements BrokerLink.Office {
         assertTrue(connection.isClosed());
     }
 
-    // A broker that does not answer is given up, and connected to again; then it gets everything again.
+    // A timeout causes a reconnect and a full update.
     @Test
-    void shouldConnectAgainWhenABrokerDoesNotAnswer() {
+    void shouldConnectAgainWhenABrokerDoesNotReply() {
         view.apply(record(0, 0));
         FakeConnection mute = connect(2, 1);
         pass(Duration.ofNanos(BrokerLink.TIMEOUT_NS).plusMillis(10));
@@ -229,7 +226,7 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(true, last(again).full());
     }
 
-    // Nothing is kept for a broker that is gone; a new life gets a connection of its own.
+    // Each incarnation gets its own connection.
     @Test
     void shouldFollowTheRegistrations() {
         FakeConnection first = connect(2, 1);
@@ -247,8 +244,8 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(2, transport.connections().size());
     }
 
-    // H18: a broker is away for 10 000 changes and 100 deletions. Nothing is kept for it meanwhile; when it returns it
-    // gets the deletions, then each of the five partitions once.
+    // Queues for an offline broker must not grow without bound. After 10,000 changes and 100 deletions it receives the
+    // deletions, then each of the five partitions once.
     @Test
     void shouldKeepNothingForABrokerThatIsAwayForTenThousandChanges() {
         connect(2, 1);
@@ -278,7 +275,6 @@ class StatePublisherTest implements BrokerLink.Office {
         assertEquals(2, back.sent().size());
     }
 
-    // A broker that answered knows of the deletion; records of other topics do not overtake it.
     @Test
     void shouldSendDeletionsBeforeRecords() {
         for (int i = 0; i < BrokerLink.DELETIONS_MAX + 1; i++) {
@@ -378,8 +374,8 @@ class StatePublisherTest implements BrokerLink.Office {
     }
 
     @Override
-    public Handshakes hellos() {
-        return hellos;
+    public Handshakes handshakes() {
+        return handshakes;
     }
 
     @Override
@@ -398,7 +394,7 @@ class StatePublisherTest implements BrokerLink.Office {
     }
 
     @Override
-    public void taken(int broker, List<VersionedRecord> records, List<UUID> deleted) {
+    public void acknowledged(int broker, List<VersionedRecord> records, List<UUID> deleted) {
         records.forEach(record -> taken.add(broker + ":" + record.id().partition()));
         deleted.forEach(topicId -> taken.add(broker + ":deleted " + topicId));
     }

@@ -75,8 +75,8 @@ class TopicRemovalTest {
             assertTrue(isGone || nth == 1, where);
             AdminResult again = world.await(next.admin(DELETE));
             assertEquals(isGone, again instanceof AdminResult.Unknown, where + ": " + again);
-            AdminResult anew = world.await(next.admin(topic(3)));
-            assertTrue(anew instanceof AdminResult.Done, where + ": " + anew);
+            AdminResult recreated = world.await(next.admin(topic(3)));
+            assertTrue(recreated instanceof AdminResult.Done, where + ": " + recreated);
             world.cluster.await("old records gone", () -> world.partitions().size() == 3);
             assertNotEquals(old, world.topic().orElseThrow().topicId());
             assertTrue(hasTombstone(world, old), where);
@@ -86,7 +86,7 @@ class TopicRemovalTest {
 
     // The controller lives on, and only its write is lost or delayed: the topic is deleted all the same, once.
     @Test
-    void shouldDeleteTheTopicWhateverBecomesOfAWrite() {
+    void shouldDeleteTheTopicDespiteLostOrDelayedWrites() {
         for (Fault fault : Fault.values()) {
             for (int nth = 1; nth <= TRANSACTIONS; nth++) {
                 try (World world = new World()) {
@@ -148,27 +148,27 @@ class TopicRemovalTest {
             UUID old = create(world, PARTITIONS);
             world.cluster.faults().delayRequest(world.first.client, 2);
             assertTrue(world.await(world.first.admin(DELETE)) instanceof AdminResult.Done);
-            UUID anew = create(world, 5);
-            assertNotEquals(old, anew);
+            UUID recreated = create(world, 5);
+            assertNotEquals(old, recreated);
             assertTrue(world.partitions().size() > 5);
 
             world.cluster.faults().deliverDelayed(world.first.client);
             world.cluster.await("old records gone", () -> world.partitions().size() == 5);
 
-            assertEquals(anew, world.topic().orElseThrow().topicId());
+            assertEquals(recreated, world.topic().orElseThrow().topicId());
             assertEquals(5, world.first.view.records().size());
         }
     }
 
-    // The inbox of the original design: a wish that somebody writes by hand is met, and taken away.
+    // An operator writes the request under /admin.
     @Test
-    void shouldDeleteATopicWhenAPersonAsksForItByHand() {
+    void shouldDeleteATopicOnAnInboxRequest() {
         try (World world = new World()) {
             create(world, 2);
             world.cluster.put(MetadataKeys.DELETE_TOPICS.child("t"), "");
             world.cluster.await("deleted", () -> world.topic().isEmpty());
             world.cluster.await(
-                    "taken away",
+                    "removed",
                     () -> world.cluster
                             .entry(MetadataKeys.DELETE_TOPICS.child("t"))
                             .isEmpty());
@@ -176,7 +176,7 @@ class TopicRemovalTest {
 
             world.cluster.put(MetadataKeys.DELETE_TOPICS.child("nobody"), "");
             world.cluster.await(
-                    "taken away",
+                    "removed",
                     () -> world.cluster
                             .entry(MetadataKeys.DELETE_TOPICS.child("nobody"))
                             .isEmpty());
@@ -184,9 +184,9 @@ class TopicRemovalTest {
         }
     }
 
-    // delete.topic.enable=false: a wish is removed with a warning, one that a new controller finds too.
+    // With delete.topic.enable=false a request is removed with a warning, also by a new controller.
     @Test
-    void shouldTakeRequestsAwayUnmetWhenDeletionsAreSwitchedOff() {
+    void shouldDiscardRequestsWhenDeletionsAreSwitchedOff() {
         try (World world = new World()) {
             world.first.isDeletionAllowed = true;
             create(world, 2);
@@ -195,7 +195,7 @@ class TopicRemovalTest {
             ControllerNode next = new ControllerNode(world.cluster, 2);
             next.isDeletionAllowed = false;
             world.cluster.await(
-                    "taken away",
+                    "removed",
                     () -> world.cluster
                             .entry(MetadataKeys.DELETE_TOPICS.child("t"))
                             .isEmpty());
@@ -205,12 +205,12 @@ class TopicRemovalTest {
             assertTrue(next.rejections.get(0).contains("t: "), next.rejections.toString());
             assertTrue(next.rejections.get(0).contains("delete.topic.enable=false"), next.rejections.toString());
             world.cluster.put(MetadataKeys.DELETE_TOPICS.child("t"), "");
-            world.cluster.await("taken away again", () -> next.rejections.size() == 2);
+            world.cluster.await("removed again", () -> next.rejections.size() == 2);
             assertTrue(world.topic().isPresent());
         }
     }
 
-    // Tombstones, and what marks a name as free, are kept for days and not for ever.
+    // Tombstones and free-name markers expire.
     @Test
     void shouldForgetDeletionsAfterDays() {
         UUID old = new UUID(7, 8);

@@ -40,7 +40,7 @@ class TopicStorageTest {
 
     private static final int TRANSACTIONS = 3;
 
-    // CP-16, C-03: at no revision does anybody see a topic with fewer partitions than it says.
+    // CP-16, C-03: no revision shows a topic with missing partitions.
     @Test
     void shouldShowAllOfATopicOrNothing() {
         try (World world = new World()) {
@@ -80,7 +80,7 @@ class TopicStorageTest {
 
     // The controller lives on, and only its write is lost or delayed: the topic is created all the same, once.
     @Test
-    void shouldCreateTheTopicWhateverBecomesOfAWrite() {
+    void shouldCreateTheTopicDespiteLostOrDelayedWrites() {
         forEachFault((fault, nth) -> {
             try (World world = new World()) {
                 fault.inject(world, nth);
@@ -123,7 +123,6 @@ class TopicStorageTest {
         });
     }
 
-    // Somebody else takes the name while the partitions are being stored: these are cleared away.
     @Test
     void shouldClearAwayItsPartitionsWhenTheNameIsTakenMeanwhile() {
         try (World world = new World()) {
@@ -144,7 +143,7 @@ class TopicStorageTest {
         }
     }
 
-    // A topic's own record is damaged by hand: its partitions are not taken for what a broken attempt left.
+    // The partitions of a topic with a malformed value are not orphans.
     @Test
     void shouldKeepThePartitionsOfATopicThatItCannotRead() {
         try (World world = new World()) {
@@ -163,16 +162,16 @@ class TopicStorageTest {
         return new CreateTopic("t", PARTITIONS, 2, 1, Durability.REPLICATED);
     }
 
-    /** What becomes of the nth transaction from now on. */
+    /** The fault injected into the nth transaction from now. */
     enum Fault {
         LOST,
-        ANSWER_LOST,
+        REPLY_LOST,
         DELAYED;
 
         void inject(World world, int nth) {
             switch (this) {
                 case LOST -> world.cluster.faults().dropRequest(world.first.client, nth);
-                case ANSWER_LOST -> world.cluster.faults().dropReply(world.first.client, nth);
+                case REPLY_LOST -> world.cluster.faults().dropReply(world.first.client, nth);
                 case DELAYED -> world.cluster.faults().delayRequest(world.first.client, nth);
             }
         }
@@ -201,7 +200,7 @@ class TopicStorageTest {
         World() {
             Records.register(cluster, Records.broker(8, 8));
             Records.register(cluster, Records.broker(9, 9));
-            cluster.await("elected", () -> first.view.registrations().size() == 3 && first.driver.isInOffice());
+            cluster.await("elected", () -> first.view.registrations().size() == 3 && first.driver.isActive());
             watch = cluster.client("observer").watch(MetadataKeys.TOPICS, new WatchListener() {
                 @Override
                 public void onSnapshot(Listing state) {
@@ -270,12 +269,12 @@ class TopicStorageTest {
 
         ControllerNode elect(int id) {
             ControllerNode next = new ControllerNode(cluster, id);
-            cluster.await("next controller", next.driver::isInOffice);
+            cluster.await("next controller", next.driver::isActive);
             return next;
         }
 
         AdminResult await(List<AdminResult> results) {
-            cluster.await("an answer", () -> !results.isEmpty());
+            cluster.await("a reply", () -> !results.isEmpty());
             return results.get(0);
         }
 

@@ -1,4 +1,4 @@
-/** Tests of the controller's office, on the in-memory coordination service and a virtual clock. */
+/** Tests of the active controller, on the in-memory coordination service and a virtual clock. */
 @NullMarked
 package io.tidemark.conductor.controller;
 

@@ -12,8 +12,8 @@ import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.VersionedRecord;
-import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.controller.ControllerContext;
+import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.LogEnd;
@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.random.RandomGenerator;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -54,25 +55,26 @@ class FailureDetectorTest implements FailureDetector.Events {
     private final VirtualCluster cluster = new VirtualCluster();
     private final FakeTransport transport = new FakeTransport();
     private final ClusterView view = new ClusterView();
-    private final Handshakes hellos = new Handshakes(2);
+    private final Handshakes handshakes = new Handshakes(2);
     private final MessageWriter writer = new MessageWriter();
     private final List<Replica> dead = new ArrayList<>();
-    private final List<Replica> deposed = new ArrayList<>();
+    private final List<Replica> evicted = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
     private final List<Boolean> verdicts = new ArrayList<>();
     private final Coordination client = cluster.client("broker-2");
     private final FailureDetector watch;
 
     FailureDetectorTest() {
-        hellos.registered(2, "c1");
+        handshakes.registered(2, "c1");
         ConductorQueue queue = cluster.queue("conductor-2");
         ControllerDriver controller = new ControllerDriver(
-                new ControllerDriver.Parts(2, client, queue, view, ControllerSettings.DEFAULT, cluster.random()),
-                new UnusedHost(transport, hellos),
-                new UnusedEvents());
+                2, client, queue, new UnusedHost(transport, handshakes, view, cluster.random()), new UnusedEvents());
         watch = new FailureDetector(
-                new FailureDetector.Parts(2, transport, hellos, view, controller, client),
-                new CoordinationCalls(queue),
+                transport,
+                handshakes,
+                view,
+                controller,
+                new ControllerEviction(client, new CoordinationCalls(queue), this),
                 this);
         Map<Integer, KnownBroker> registered = new TreeMap<>();
         for (int id = 1; id <= 3; id++) {
@@ -89,9 +91,8 @@ class FailureDetectorTest implements FailureDetector.Events {
         cluster.close();
     }
 
-    // Nobody else agrees yet: the dead controller's key stays.
     @Test
-    void shouldDeposeADeadControllerOnlyWhenAnotherBrokerAgrees() {
+    void shouldEvictADeadControllerOnlyWhenAnotherBrokerAgrees() {
         becomeController(ONE);
         die();
         cluster.advance(Duration.ofMillis(20));
@@ -106,46 +107,45 @@ class FailureDetectorTest implements FailureDetector.Events {
                 Role.PROBE.code(),
                 new MessageReader().hello(hello, 0, hello.capacity()).role());
         witness.receive(helloReply(3, 3));
-        witness.receive(testimony(1, 1, true));
+        witness.receive(witnessRequest(1, 1, true));
         cluster.advance(Duration.ofMillis(20));
 
         assertTrue(cluster.entry(MetadataKeys.CONTROLLER).isEmpty());
-        assertEquals(List.of(ONE), deposed);
+        assertEquals(List.of(ONE), evicted);
         assertEquals(List.of(), failures);
     }
 
-    // The other broker has not noticed the death, and says so: nothing happens before it is asked again.
     @Test
-    void shouldDeposeNobodyWhenTheOtherBrokerHasSeenNoDeath() {
+    void shouldNotEvictWhenTheOtherBrokerHasSeenNoDeath() {
         becomeController(ONE);
         die();
         cluster.advance(Duration.ofMillis(20));
         transport.last().open();
         transport.last().receive(helloReply(3, 3));
-        transport.last().receive(testimony(1, 1, false));
+        transport.last().receive(witnessRequest(1, 1, false));
         cluster.advance(Duration.ofSeconds(1));
 
         assertTrue(cluster.entry(MetadataKeys.CONTROLLER).isPresent());
-        assertEquals(List.of(), deposed);
+        assertEquals(List.of(), evicted);
     }
 
-    // What looked like a death may have been a firewall that refused in its name: nobody hears of it later.
+    // Evidence expires, because a firewall may have refused the connection.
     @Test
     void shouldCountADeathForAWhileOnly() {
         die();
         cluster.advance(Duration.ofMillis(20));
-        watch.testify(ONE, verdicts::add);
+        watch.confirmFailure(ONE, verdicts::add);
         assertEquals(List.of(true), verdicts);
 
         cluster.advance(Duration.ofNanos(FailureDetector.EVIDENCE_NS).plusMillis(20));
-        watch.testify(ONE, verdicts::add);
-        cluster.advance(Duration.ofNanos(FailureDetector.TESTIMONY_WAIT_NS).plusMillis(20));
+        watch.confirmFailure(ONE, verdicts::add);
+        cluster.advance(Duration.ofNanos(FailureDetector.WITNESS_WAIT_NS).plusMillis(20));
         assertEquals(List.of(true, false), verdicts);
     }
 
-    // A restarted witness has seen nothing; who answers on its old port is not the one that was asked.
+    // A restarted witness cannot have observed the failure.
     @Test
-    void shouldTakeNoTestimonyFromAnotherProcess() {
+    void shouldIgnoreAConfirmationFromAnotherProcess() {
         becomeController(ONE);
         die();
         cluster.advance(Duration.ofMillis(20));
@@ -158,7 +158,6 @@ class FailureDetectorTest implements FailureDetector.Events {
         assertTrue(cluster.entry(MetadataKeys.CONTROLLER).isPresent());
     }
 
-    // Another controller was elected meanwhile: its key is not touched.
     @Test
     void shouldNotTouchTheKeyOfALaterController() {
         becomeController(THREE);
@@ -167,7 +166,7 @@ class FailureDetectorTest implements FailureDetector.Events {
         cluster.advance(Duration.ofMillis(20));
         transport.last().open();
         transport.last().receive(helloReply(3, 3));
-        transport.last().receive(testimony(1, 1, true));
+        transport.last().receive(witnessRequest(1, 1, true));
         cluster.advance(Duration.ofSeconds(1));
 
         assertEquals(
@@ -175,12 +174,11 @@ class FailureDetectorTest implements FailureDetector.Events {
                 MetadataJson.decodeController(
                         "/controller",
                         cluster.entry(MetadataKeys.CONTROLLER).orElseThrow().value()));
-        assertEquals(List.of(), deposed);
+        assertEquals(List.of(), evicted);
     }
 
-    // The death of a process that is neither controller nor of interest to one is nobody else's business.
     @Test
-    void shouldAskNobodyAboutAProcessThatIsNotController() {
+    void shouldNotAskAboutAProcessThatIsNotController() {
         becomeController(THREE);
         die();
         int connections = transport.connections().size();
@@ -190,7 +188,6 @@ class FailureDetectorTest implements FailureDetector.Events {
         assertEquals(List.of(ONE), dead);
     }
 
-    // The witness cannot be reached at first.
     @Test
     void shouldAskAgainWhenTheWitnessCannotBeReached() {
         becomeController(ONE);
@@ -210,39 +207,38 @@ class FailureDetectorTest implements FailureDetector.Events {
     }
 
     @Test
-    void shouldTestifyAsSoonAsItHasFoundTheProcessDead() {
-        watch.testify(ONE, verdicts::add);
+    void shouldConfirmAsSoonAsItHasFoundTheProcessDead() {
+        watch.confirmFailure(ONE, verdicts::add);
         cluster.advance(Duration.ofMillis(50));
         assertEquals(List.of(), verdicts);
-        assertEquals(Neighbours.COUNT, transport.connections().size(), "a question makes nobody look");
+        assertEquals(Neighbours.COUNT, transport.connections().size(), "a witness request starts no probe");
 
         die();
         cluster.advance(Duration.ofMillis(20));
         assertEquals(List.of(true), verdicts);
 
-        watch.testify(ONE, verdicts::add);
+        watch.confirmFailure(ONE, verdicts::add);
         assertEquals(List.of(true, true), verdicts);
     }
 
     @Test
-    void shouldTestifyThatItHasSeenNothingWhenTheTimeIsOver() {
-        watch.testify(ONE, verdicts::add);
-        cluster.advance(Duration.ofNanos(FailureDetector.TESTIMONY_WAIT_NS).plusMillis(50));
+    void shouldNotConfirmAfterTheTimeout() {
+        watch.confirmFailure(ONE, verdicts::add);
+        cluster.advance(Duration.ofNanos(FailureDetector.WITNESS_WAIT_NS).plusMillis(50));
         assertEquals(List.of(false), verdicts);
     }
 
     @Test
-    void shouldBoundTheQuestionsThatWait() {
-        for (int i = 0; i < FailureDetector.TESTIMONIES_MAX; i++) {
-            watch.testify(ONE, verdicts::add);
+    void shouldBoundPendingWitnessRequests() {
+        for (int i = 0; i < FailureDetector.WITNESS_REQUESTS_MAX; i++) {
+            watch.confirmFailure(ONE, verdicts::add);
         }
         assertEquals(List.of(), verdicts);
-        watch.testify(ONE, verdicts::add);
+        watch.confirmFailure(ONE, verdicts::add);
         assertEquals(List.of(false), verdicts);
     }
 
-    // Nothing else connects the two: the neighbour's death is noticed all the same, and its next life is a neighbour
-    // too.
+    // The two brokers have no other connection. The next incarnation becomes a neighbour too.
     @Test
     void shouldNoticeTheDeathOfANeighbour() {
         FakeTransport.FakeConnection neighbour = transport.connections().get(0);
@@ -259,7 +255,7 @@ class FailureDetectorTest implements FailureDetector.Events {
         assertEquals(before + 1, transport.connections().size());
     }
 
-    // Who never greeted proves nothing: the address may be wrong.
+    // Without a handshake, the address may simply be wrong.
     @Test
     void shouldNotSuspectANeighbourThatWasNeverReached() {
         FakeTransport.FakeConnection neighbour = transport.connections().get(0);
@@ -269,7 +265,7 @@ class FailureDetectorTest implements FailureDetector.Events {
         assertEquals(List.of(), dead);
     }
 
-    // A broker that stops closes its network, which ends this connection too: nobody can be asked through it any more.
+    // A stopping broker closes its transport, which cannot be used for a probe from that callback.
     @Test
     void shouldAskAboutALostNeighbourInItsOwnTurnOnly() {
         FakeTransport.FakeConnection neighbour = transport.last();
@@ -315,7 +311,7 @@ class FailureDetectorTest implements FailureDetector.Events {
         return writer.copy();
     }
 
-    private byte[] testimony(int broker, long incarnation, boolean isDead) {
+    private byte[] witnessRequest(int broker, long incarnation, boolean isDead) {
         writer.witnessReply()
                 .correlationId(0)
                 .brokerId(broker)
@@ -330,8 +326,8 @@ class FailureDetectorTest implements FailureDetector.Events {
     }
 
     @Override
-    public void deposed(Replica controller, Set<Replica> witnesses) {
-        deposed.add(controller);
+    public void evicted(Replica controller, Set<Replica> witnesses) {
+        evicted.add(controller);
         assertEquals(Set.of(THREE), witnesses);
     }
 
@@ -340,25 +336,31 @@ class FailureDetectorTest implements FailureDetector.Events {
         failures.add(cause);
     }
 
-    /** The driver never takes office here. */
-    private record UnusedHost(FakeTransport transport, Handshakes hellos) implements ControllerContext {
+    /** The driver is never elected in these tests. */
+    private record UnusedHost(FakeTransport transport, Handshakes handshakes, ClusterView view, RandomGenerator random)
+            implements ControllerContext {
+        @Override
+        public ControllerSettings settings() {
+            return ControllerSettings.DEFAULT;
+        }
+
         @Override
         public void recordSeen(VersionedRecord record) {
-            throw new AssertionError("not in office: record=" + record);
+            throw new AssertionError("not the controller: record=" + record);
         }
 
         @Override
         public void superseded(String reason) {
-            throw new AssertionError("not in office: reason=" + reason);
+            throw new AssertionError("not the controller: reason=" + reason);
         }
 
         @Override
         public void linkLost(int broker, long incarnation) {
-            throw new AssertionError("not in office: broker=" + broker);
+            throw new AssertionError("not the controller: broker=" + broker);
         }
 
         @Override
-        public void brokenValue(MetadataFormatException broken) {
+        public void malformedValue(MetadataFormatException broken) {
             throw new AssertionError(broken);
         }
 
@@ -369,7 +371,7 @@ class FailureDetectorTest implements FailureDetector.Events {
 
         @Override
         public void inboxRejected(Key key, String reason) {
-            throw new AssertionError("not in office: key=" + key);
+            throw new AssertionError("not the controller: key=" + key);
         }
 
         @Override
@@ -379,12 +381,12 @@ class FailureDetectorTest implements FailureDetector.Events {
 
         @Override
         public void topicChanged(TopicState topic) {
-            throw new AssertionError("not in office: topic=" + topic);
+            throw new AssertionError("not the controller: topic=" + topic);
         }
 
         @Override
         public void topicDeleted(UUID topicId) {
-            throw new AssertionError("not in office: topicId=" + topicId);
+            throw new AssertionError("not the controller: topicId=" + topicId);
         }
 
         @Override
@@ -398,7 +400,6 @@ class FailureDetectorTest implements FailureDetector.Events {
         }
     }
 
-    /** Nor does it leave office. */
     private static final class UnusedEvents implements ControllerDriver.Events {
         @Override
         public void elected(long epoch) {

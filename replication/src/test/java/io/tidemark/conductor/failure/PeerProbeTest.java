@@ -28,13 +28,13 @@ class PeerProbeTest {
     private final FakeTransport transport = new FakeTransport();
     private final Map<Integer, PeerAddress> addresses = new HashMap<>();
     private final List<Replica> dead = new ArrayList<>();
-    private final Handshakes hellos = new Handshakes(1);
+    private final Handshakes handshakes = new Handshakes(1);
     private final PeerProbe probe = new PeerProbe(
-            transport, hellos, addresses::get, (broker, incarnation) -> dead.add(new Replica(broker, incarnation)));
+            transport, handshakes, addresses::get, (broker, incarnation) -> dead.add(new Replica(broker, incarnation)));
     private long nowNs = 5;
 
     PeerProbeTest() {
-        hellos.registered(11, "c1");
+        handshakes.registered(11, "c1");
         addresses.put(2, new PeerAddress(2, 7, "h2", 9002));
     }
 
@@ -51,9 +51,9 @@ class PeerProbeTest {
         assertEquals(1, transport.connections().size());
     }
 
-    // The process was restarted by a supervisor before anybody asked.
+    // A supervisor restarts the process before the probe.
     @Test
-    void shouldProveDeathWhenAnotherIncarnationAnswers() {
+    void shouldProveDeathWhenAnotherIncarnationReplies() {
         probe.connectionLost(2, 7, nowNs);
         transport.last().open();
         UnsafeBuffer hello = new UnsafeBuffer(transport.last().sent().get(0));
@@ -66,9 +66,8 @@ class PeerProbeTest {
         assertEquals(List.of(new Replica(2, 7)), dead);
     }
 
-    // Somebody else took the port.
     @Test
-    void shouldProveDeathWhenAnotherBrokerAnswers() {
+    void shouldProveDeathWhenAnotherBrokerReplies() {
         probe.connectionLost(2, 7, nowNs);
         transport.last().open();
         transport.last().receive(helloReply(5, 7));
@@ -76,9 +75,9 @@ class PeerProbeTest {
         assertEquals(List.of(new Replica(2, 7)), dead);
     }
 
-    // One link was reset, and the process is well: no verdict, and no further questions.
+    // One connection was reset, but the process is healthy.
     @Test
-    void shouldProveNothingWhenTheSameIncarnationAnswers() {
+    void shouldProveNothingWhenTheSameIncarnationReplies() {
         probe.connectionLost(2, 7, nowNs);
         transport.last().open();
         transport.last().receive(helloReply(2, 7));
@@ -90,7 +89,6 @@ class PeerProbeTest {
         assertEquals(1, transport.connections().size());
     }
 
-    // A new registration is proof enough; nobody needs to be asked.
     @Test
     void shouldProveDeathWithoutAskingWhenALaterIncarnationIsRegistered() {
         addresses.put(2, new PeerAddress(2, 8, "h2", 9002));
@@ -100,7 +98,7 @@ class PeerProbeTest {
         assertEquals(0, transport.connections().size());
     }
 
-    // Nobody has heard of its registration yet, and it may listen elsewhere than the process before it did.
+    // The new registration is not known yet, and may have another address.
     @Test
     void shouldAskOnlyWhereThisIncarnationListens() {
         probe.connectionLost(2, 8, nowNs);
@@ -113,9 +111,9 @@ class PeerProbeTest {
         assertEquals(List.of(), dead);
     }
 
-    // A process that is being killed still accepts, then resets: neither a refusal nor an answer. It is asked again.
+    // A process that is being killed accepts the connection and then resets it.
     @Test
-    void shouldAskAgainWhenTheConnectionBreaksWithoutAnAnswer() {
+    void shouldAskAgainWhenTheConnectionBreaksWithoutAReply() {
         probe.connectionLost(2, 7, nowNs);
         transport.last().open();
         transport.last().end(new IOException("connection reset"));
@@ -128,9 +126,9 @@ class PeerProbeTest {
         assertEquals(List.of(new Replica(2, 7)), dead);
     }
 
-    // A black hole proves nothing, however long it is asked; the questions end.
+    // Timeouts prove nothing, and the number of attempts is limited.
     @Test
-    void shouldGiveUpWhenNobodyAnswersForLong() {
+    void shouldStopProbingAfterRepeatedTimeouts() {
         probe.connectionLost(2, 7, nowNs);
         pass(6_000);
 
@@ -151,7 +149,7 @@ class PeerProbeTest {
     }
 
     @Test
-    void shouldAskNobodyWhenTheAddressIsNotKnown() {
+    void shouldNotAskWhenTheAddressIsNotKnown() {
         probe.connectionLost(3, 1, nowNs);
         pass(1);
 

@@ -41,7 +41,7 @@ class BrokerSessionTest {
     // An empty store: the first broker names the cluster and takes incarnation 1.
     @Test
     void shouldCreateTheClusterAndRegisterWhenTheStoreIsEmpty() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
 
         cluster.await("registered", () -> subject.registered.size() == 1);
 
@@ -62,11 +62,11 @@ class BrokerSessionTest {
     // CO-01: the broker's own previous session has not ended at the store when the process comes back.
     @Test
     void shouldReplaceItsOwnStaleRegistrationWhenTheProcessRestarts() {
-        Subject before = new Subject(1, "folder-1");
+        Subject before = new Subject(1, "storage-1");
         cluster.await("registered", () -> before.registered.size() == 1);
         cluster.faults().partition(before.client);
 
-        Subject after = new Subject(1, "folder-1");
+        Subject after = new Subject(1, "storage-1");
         cluster.await("registered again", () -> after.registered.size() == 1);
 
         assertTrue(cluster.nowNs() < 1_000_000_000L + VirtualCluster.TTL.toNanos(), "it waited for the old session");
@@ -77,31 +77,31 @@ class BrokerSessionTest {
         assertEquals(2, stored(1).incarnation());
     }
 
-    // CO-01: another broker with the same id is there; two of them must not take turns.
+    // CO-01: two brokers with one id must not keep replacing each other.
     @Test
-    void shouldRejectToStartWhenTheIdIsInUseByAnotherDirectory() {
-        Subject other = new Subject(1, "folder-other");
+    void shouldFailToStartWhenTheIdIsInUseByAnotherDirectory() {
+        Subject other = new Subject(1, "storage-other");
         cluster.await("registered", () -> other.registered.size() == 1);
 
-        Subject subject = new Subject(1, "folder-1");
-        cluster.await("refused", () -> subject.rejected != null);
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("rejected", () -> subject.rejected != null);
 
         String text = String.valueOf(subject.rejected);
         assertTrue(
-                text.startsWith("broker id is in use by another data folder: brokerId=1, host=10.0.0.1, port=7001,"
-                        + " storageId=folder-other, ownStorageId=folder-1; give each broker its own id"),
+                text.startsWith("broker id is in use by another data directory: brokerId=1, host=10.0.0.1, port=7001,"
+                        + " storageId=storage-other, ownStorageId=storage-1; give each broker its own id"),
                 text);
         assertEquals(BrokerSession.State.CLOSED, subject.session.state());
         cluster.advance(VirtualCluster.TTL);
         assertEquals(1, stored(1).incarnation());
-        assertEquals("folder-other", stored(1).storageId());
+        assertEquals("storage-other", stored(1).storageId());
     }
 
-    // CO-01: the registration is written, but its answer is lost.
+    // CO-01: the registration commits, but its reply is lost.
     @Test
-    void shouldFindItselfRegisteredWhenTheAnswerToTheRegistrationIsLost() {
+    void shouldFindItselfRegisteredWhenTheReplyToTheRegistrationIsLost() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.faults().dropNextReply(subject.client);
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -115,11 +115,11 @@ class BrokerSessionTest {
                 subject.registered.get(0).counterVersion());
     }
 
-    // Simulator seed 51: the folder has noted a life that the cluster never heard of, and its numbers only grow.
+    // The directory has persisted an incarnation that never registered, and must not reuse it.
     @Test
     void shouldRegisterUnderAHigherIncarnationWhenTheRequestIsLost() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.faults().dropNextRequest(subject.client);
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -127,10 +127,9 @@ class BrokerSessionTest {
         assertEquals(2, stored(1).incarnation());
     }
 
-    // Session expired by the service: fenced at once, then a new life under a new incarnation.
     @Test
     void shouldTakeANewIncarnationWhenTheSessionExpires() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.faults().expireSession(subject.registered.get(0).session());
@@ -141,15 +140,15 @@ class BrokerSessionTest {
         assertNull(subject.session.registration());
         cluster.await("registered again", () -> subject.registered.size() == 2);
         assertEquals(2, subject.registered.get(1).broker().incarnation());
-        // The process went on: nothing un-synced was lost.
+        // The process kept running, so no unflushed data was lost.
         assertEquals(1, subject.registered.get(1).broker().intactSince());
         assertEquals(1, subject.lost.size());
     }
 
-    // Cut off without a notice: the broker's own clock ends the lease, and it comes back when the network does.
+    // In a silent network partition, the broker's own clock ends the lease.
     @Test
     void shouldLoseAndRegainTheRegistrationWhenTheNetworkIsSilentForLongerThanTheSession() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.faults().partition(subject.client);
@@ -164,15 +163,15 @@ class BrokerSessionTest {
 
     // An operator deletes the registration by hand.
     @Test
-    void shouldRegisterAgainWhenItsKeyIsTakenAway() {
-        Subject subject = new Subject(1, "folder-1");
+    void shouldRegisterAgainWhenItsKeyIsDeleted() {
+        Subject subject = new Subject(1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.delete(MetadataKeys.brokerId(1));
         cluster.settle();
 
         assertEquals(1, subject.lost.size());
-        assertTrue(subject.lost.get(0).contains("the registration was taken away: key=/brokers/ids/1"));
+        assertTrue(subject.lost.get(0).contains("the registration was deleted or replaced: key=/brokers/ids/1"));
         cluster.await("registered again", () -> subject.registered.size() == 2);
         assertEquals(2, stored(1).incarnation());
     }
@@ -180,7 +179,7 @@ class BrokerSessionTest {
     // A snapshot of the watch that is older than the registration proves nothing.
     @Test
     void shouldKeepTheRegistrationWhenAnOldViewDoesNotShowIt() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         subject.session.ownKeySeen(
@@ -191,55 +190,56 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldRejectToStartWhenTheDirectoryBelongsToAnotherCluster() {
+    void shouldFailToStartWhenTheDirectoryBelongsToAnotherCluster() {
         cluster.put(MetadataKeys.CLUSTER_ID, "cluster-b");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         subject.directory.cluster = Optional.of("cluster-a");
 
-        cluster.await("refused", () -> subject.rejected != null);
+        cluster.await("rejected", () -> subject.rejected != null);
 
         assertEquals(
-                "data folder belongs to another cluster: dataDirectory=data, folderClusterId=cluster-a,"
-                        + " storeClusterId=cluster-b; check the coordination URI and its path, or use another data"
-                        + " folder",
+                "data directory belongs to another cluster: dataDirectory=data, directoryClusterId=cluster-a,"
+                        + " storeClusterId=cluster-b; check the coordination URI and its path, or use another "
+                        + "data directory",
                 subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
     }
 
     // The store was restored from an old backup: its controller epoch has gone back.
     @Test
-    void shouldRejectToStartWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
+    void shouldFailToStartWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         subject.directory.epoch = 9;
 
-        cluster.await("refused", () -> subject.rejected != null);
+        cluster.await("rejected", () -> subject.rejected != null);
 
         String text = String.valueOf(subject.rejected);
         assertTrue(
                 text.startsWith("the coordination service has gone back in time: key=/controller_epoch, storeEpoch=4,"
-                        + " folderEpoch=9, dataDirectory=data; it was restored from an old backup"),
+                        + " directoryEpoch=9, dataDirectory=data; it was restored from an old backup"),
                 text);
     }
 
     @Test
-    void shouldRejectToStartWhenTheDirectoryCannotNoteTheNewIncarnation() {
-        Subject subject = new Subject(1, "folder-1");
+    void shouldFailToStartWhenTheDirectoryCannotPersistTheNewIncarnation() {
+        Subject subject = new Subject(1, "storage-1");
         subject.directory.failure = new StorageException("disk is full: file=x");
 
-        cluster.await("refused", () -> subject.rejected != null);
+        cluster.await("rejected", () -> subject.rejected != null);
 
-        assertEquals("data folder cannot begin a new life: disk is full: file=x", subject.rejected);
+        assertEquals(
+                "cannot persist the new incarnation in the data directory: disk is full: file=x", subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
     }
 
     @Test
     void shouldNotCreateAClusterForABoundDirectory() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         subject.directory.cluster = Optional.of("c1");
 
-        cluster.await("refused", () -> subject.rejected != null);
+        cluster.await("rejected", () -> subject.rejected != null);
 
         assertTrue(String.valueOf(subject.rejected).contains("tidemark metadata rebuild"), subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.CLUSTER_ID).isEmpty());
@@ -249,18 +249,18 @@ class BrokerSessionTest {
     void shouldRejectABackupFromBeforeTheFirstCheckpoint() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.brokerIncarnation(1), "3");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         subject.directory.checkpoint = new MetadataCheckpoint(4, 1);
 
-        cluster.await("refused", () -> subject.rejected != null);
+        cluster.await("rejected", () -> subject.rejected != null);
 
         assertTrue(String.valueOf(subject.rejected).contains("stored=3, expected=4"), subject.rejected);
     }
 
-    // CO-07: coordination is away when the broker starts.
+    // CO-07: the coordination service is down when the broker starts.
     @Test
-    void shouldGoOnTryingWhenCoordinationCannotBeReached() {
-        Subject subject = new Subject(1, "folder-1");
+    void shouldRetryWhenCoordinationCannotBeReached() {
+        Subject subject = new Subject(1, "storage-1");
         cluster.faults().disconnect(subject.client);
         cluster.advance(Duration.ofSeconds(20));
 
@@ -272,11 +272,11 @@ class BrokerSessionTest {
         cluster.await("registered", () -> subject.registered.size() == 1);
     }
 
-    // K-06: the session runs out in a long outage. What needs no session goes on, whatever attempts fail, and ends
-    // before the next life is known to anybody.
+    // K-06: the session expires in a long outage. The incarnation keeps serving, and ends before the next one
+    // registers.
     @Test
     void shouldLetTheIncarnationGoOnUntilTheNextOneBegins() {
-        Subject subject = new Subject(1, "folder-1", true);
+        Subject subject = new Subject(1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
         cluster.await("lapsed", () -> subject.lapsed.size() == 1);
@@ -293,10 +293,10 @@ class BrokerSessionTest {
         assertEquals(1, subject.lost.size());
     }
 
-    // A registration that somebody took away is over at once, whatever the policy: the service can be reached.
+    // A deleted registration ends the incarnation under every policy, because the service is reachable.
     @Test
-    void shouldEndAnIncarnationThatWasTakenAway() {
-        Subject subject = new Subject(1, "folder-1", true);
+    void shouldEndAnIncarnationThatWasDeleted() {
+        Subject subject = new Subject(1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.delete(MetadataKeys.brokerId(1));
@@ -307,7 +307,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldRemoveTheRegistrationWhenClosed() {
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         subject.session.close().toCompletableFuture().join();
@@ -318,12 +318,11 @@ class BrokerSessionTest {
         assertEquals(0, subject.lost.size());
     }
 
-    // A life was counted by somebody between reading and writing: the conditional write fails, and the next one counts
-    // on.
+    // The counter changes between the read and the conditional write.
     @Test
     void shouldTakeTheNextNumberWhenTheCounterMovedMeanwhile() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "folder-1");
+        Subject subject = new Subject(1, "storage-1");
         subject.beforeBegin = () -> cluster.put(MetadataKeys.brokerIncarnation(1), "41");
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -338,7 +337,7 @@ class BrokerSessionTest {
                 cluster.entry(MetadataKeys.brokerId(broker)).orElseThrow().value());
     }
 
-    /** One broker's session with what it told. */
+    /** A broker session and its recorded events. */
     private final class Subject implements BrokerSession.Events {
         private final List<Registration> registered = new ArrayList<>();
         private final List<String> lost = new ArrayList<>();
@@ -350,7 +349,7 @@ class BrokerSessionTest {
         private @Nullable Runnable beforeBegin;
 
         private final List<String> lapsed = new ArrayList<>();
-        /** At each registration, how many lives had ended. */
+        /** The number of ended incarnations at each registration. */
         private final List<Integer> lostBefore = new ArrayList<>();
 
         private Subject(int broker, String storageId) {
@@ -388,19 +387,19 @@ class BrokerSessionTest {
                 }
 
                 @Override
-                public void brokenValue(MetadataFormatException broken) {
+                public void malformedValue(MetadataFormatException broken) {
                     throw broken;
                 }
 
                 @Override
                 public void attemptFailed(Throwable cause) {
-                    // The watch goes on by itself.
+                    // The watch recovers by itself.
                 }
             });
             cluster.onTick(session::tick);
         }
 
-        /** The folder; what a test wants to happen first does when a life begins. */
+        /** Wraps the directory to run the test's hook when an incarnation begins. */
         private BrokerDirectory watchedDirectory() {
             return new BrokerDirectory() {
                 @Override

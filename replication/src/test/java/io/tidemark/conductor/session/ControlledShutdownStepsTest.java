@@ -69,7 +69,7 @@ class ControlledShutdownStepsTest {
         return subject;
     }
 
-    // C-06: it says that it leaves, and goes on serving until the record shows another leader and an ISR without it.
+    // C-06: a LEAVING broker serves until the partition has another leader and an ISR without it.
     @Test
     void shouldStayUntilOthersHaveTakenOver() {
         Subject subject = subject();
@@ -104,9 +104,9 @@ class ControlledShutdownStepsTest {
         assertEquals(List.of("leaving", "end"), subject.events);
     }
 
-    // Nobody else in the ISR runs, or the leader it follows is gone or leaves too: waiting would change nothing.
+    // Waiting is useless if no other ISR member is running, or the leader is gone or also leaving.
     @Test
-    void shouldNotWaitForWhatNobodyCanTake() {
+    void shouldNotWaitForPartitionsWithoutASuccessor() {
         Subject subject = subject();
         subject.see(Records.state(ONE, new Replica(2, 1)));
         long beganNs = cluster.nowNs();
@@ -117,9 +117,9 @@ class ControlledShutdownStepsTest {
         assertEquals(List.of("leaving", "end"), subject.events);
     }
 
-    // CO-12: coordination is away; the limit ends the waiting.
+    // CO-12: the coordination service is down.
     @Test
-    void shouldEndInTimeWhenCoordinationIsAway() {
+    void shouldEndInTimeWhenCoordinationIsDown() {
         Subject subject = subject();
         subject.see(Records.state(ONE, TWO, THREE));
         cluster.faults().partition(subject.client);
@@ -128,10 +128,10 @@ class ControlledShutdownStepsTest {
         cluster.await("ended", () -> subject.events.contains("end"));
 
         assertEquals(LIMIT, Duration.ofNanos(cluster.nowNs() - beganNs));
-        assertFalse(subject.departure.isInFlight());
+        assertFalse(subject.shutdown.isInFlight());
     }
 
-    // CO-12: coordination goes away after the announcement, half-way through.
+    // CO-12: the coordination service fails during the handover.
     @Test
     void shouldEndInTimeWhenCoordinationGoesAwayMeanwhile() {
         Subject subject = subject();
@@ -145,9 +145,8 @@ class ControlledShutdownStepsTest {
         assertEquals(LIMIT, Duration.ofNanos(cluster.nowNs() - beganNs));
     }
 
-    // The answer to the announcement is lost: it is repeated under the same condition, and lands once.
     @Test
-    void shouldAnnounceOnceWhenTheAnswerIsLost() {
+    void shouldAnnounceOnceWhenTheReplyIsLost() {
         Subject subject = subject();
         subject.see(Records.state(ONE, TWO, THREE).withLeader(TWO, List.of(TWO, THREE), List.of()));
         cluster.faults().dropNextReply(subject.client);
@@ -157,7 +156,6 @@ class ControlledShutdownStepsTest {
         assertEquals(List.of("leaving", "end"), subject.events);
     }
 
-    // The request is lost: the announcement is made again.
     @Test
     void shouldAnnounceAgainWhenTheRequestIsLost() {
         Subject subject = subject();
@@ -169,7 +167,6 @@ class ControlledShutdownStepsTest {
         assertEquals(1, subject.failures.size());
     }
 
-    // The session ends while others take over: there is nothing left to hand over.
     @Test
     void shouldEndAtOnceWhenTheRegistrationIsLost() {
         Subject subject = subject();
@@ -194,7 +191,7 @@ class ControlledShutdownStepsTest {
         private final ClusterView view = new ClusterView();
         private final Coordination client = cluster.client("broker-1");
         private final BrokerSession session;
-        private final ControlledShutdown departure;
+        private final ControlledShutdown shutdown;
 
         private Subject() {
             ConductorQueue queue = cluster.queue("conductor");
@@ -204,13 +201,13 @@ class ControlledShutdownStepsTest {
                     calls,
                     new FakeDirectory(),
                     new BrokerProfile(
-                            1, "10.0.0.1", 7001, 1, "", "folder-1", Path.of("data"), VirtualCluster.TTL, false),
+                            1, "10.0.0.1", 7001, 1, "", "storage-1", Path.of("data"), VirtualCluster.TTL, false),
                     cluster.random(),
                     this);
-            departure = new ControlledShutdown(1, LIMIT.toNanos(), view, session, calls, this);
+            shutdown = new ControlledShutdown(1, LIMIT.toNanos(), view, session, calls, this);
             BrokersWatch.open(client, 1, queue, this);
             cluster.onTick(now -> {
-                departure.tick(now);
+                shutdown.tick(now);
                 if (session.state() != BrokerSession.State.CLOSED) {
                     session.tick(now);
                 }
@@ -223,7 +220,7 @@ class ControlledShutdownStepsTest {
 
         private CompletableFuture<Void> leave() {
             CompletableFuture<Void> left = new CompletableFuture<>();
-            departure.begin(cluster.nowNs(), left);
+            shutdown.begin(cluster.nowNs(), left);
             return left;
         }
 
@@ -269,7 +266,7 @@ class ControlledShutdownStepsTest {
         }
 
         @Override
-        public void brokenValue(MetadataFormatException broken) {
+        public void malformedValue(MetadataFormatException broken) {
             throw broken;
         }
 

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A data folder in memory, as registration sees it. */
+/** An in-memory {@link BrokerDirectory}. */
 final class FakeDirectory implements BrokerDirectory {
     Optional<String> cluster = Optional.empty();
     long epoch = -1;
@@ -29,7 +29,7 @@ final class FakeDirectory implements BrokerDirectory {
             return CompletableFuture.failedStage(failure);
         }
         if (newIncarnation <= incarnation) {
-            // As the real folder does: it cannot tell a life that nobody heard of from one that was lived.
+            // Like the real directory, rejects a reused incarnation even if it never registered.
             return CompletableFuture.failedStage(new IllegalArgumentException("incarnation does not grow"));
         }
         cluster = Optional.of(clusterId);

@@ -10,14 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The conductor begins and ends lives, while the lane asks at each request whether it may acknowledge. */
+/** The conductor starts and ends incarnations while a lane checks the lease. */
 class LeaseHolderRaceTest {
-    private static final int LIVES = 300_000;
+    private static final int INCARNATIONS = 300_000;
 
     private final AtomicInteger begun = new AtomicInteger();
     private final AtomicInteger ended = new AtomicInteger();
 
-    /** A session that is valid for as long as anybody asks, as one is whose registration was taken away. */
+    /** A session that stays valid, as it does when only the registration is deleted. */
     private static Session endless() {
         return (Session) Proxy.newProxyInstance(
                 Session.class.getClassLoader(),
@@ -29,28 +29,28 @@ class LeaseHolderRaceTest {
                 });
     }
 
-    /** Gives how often the lease was found valid between two lives. */
+    /** Counts how often the lease was valid between two incarnations. */
     private int ask(LeaseHolder lease) {
         int wrong = 0;
         int seen = 0;
-        while (seen < LIVES) {
+        while (seen < INCARNATIONS) {
             int endedBefore = ended.get();
             boolean isValid = lease.isValid(1);
             seen = begun.get();
-            // Every life that had begun by now had ended before the question.
+            // Every incarnation started so far had ended before the check.
             wrong += isValid && seen == endedBefore ? 1 : 0;
         }
         return wrong;
     }
 
-    // K-01: from the moment on at which a life has ended, nobody finds its lease valid.
+    // K-01: the lease is invalid as soon as its incarnation has ended.
     @Test
-    void shouldNotBeValidBetweenTwoLives() {
+    void shouldNotBeValidBetweenTwoIncarnations() {
         LeaseHolder lease = new LeaseHolder();
         Session session = endless();
         CompletableFuture<Integer> lane =
                 CompletableFuture.supplyAsync(() -> ask(lease), task -> new Thread(task).start());
-        for (int i = 0; i < LIVES; i++) {
+        for (int i = 0; i < INCARNATIONS; i++) {
             begun.incrementAndGet();
             lease.begin(session, 1);
             lease.end();

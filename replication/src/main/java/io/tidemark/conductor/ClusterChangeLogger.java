@@ -1,0 +1,202 @@
+package io.tidemark.conductor;
+
+import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.VersionedRecord;
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Logs departures of other brokers, and leader and ISR changes of the partitions that this broker leads. Reasons are
+ * determined when a line is written, because the watch can report a shutdown after its first effects.
+ */
+final class ClusterChangeLogger {
+    private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
+
+    /** The time for the watch to show that a broker with a closed port has shut down cleanly. */
+    private static final long DOWN_GRACE_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private final int brokerId;
+    private final ClusterView view;
+    private final PartitionLogBatcher batcher;
+    private final Map<PartitionId, Shrink> shrinks = new HashMap<>();
+    private final Map<Integer, Long> leavingIncarnations = new HashMap<>();
+    private final Map<Integer, Long> downIncarnations = new HashMap<>();
+    private final List<Suspect> suspects = new ArrayList<>();
+    private Map<Integer, BrokerRegistration> brokers = Map.of();
+
+    private record Shrink(PartitionState proposed, Map<Integer, String> reasons) {}
+
+    private record Suspect(Replica process, long dueNs) {}
+
+    ClusterChangeLogger(int brokerId, ClusterView view, PartitionLogBatcher batcher) {
+        this.brokerId = brokerId;
+        this.view = view;
+        this.batcher = batcher;
+    }
+
+    void brokersChanged() {
+        Map<Integer, BrokerRegistration> before = brokers;
+        brokers = view.registrations();
+        brokers.values().stream()
+                .filter(broker -> !broker.isRunning())
+                .forEach(broker -> leavingIncarnations.put(broker.broker(), broker.incarnation()));
+        for (BrokerRegistration old : before.values()) {
+            if (old.broker() != brokerId && !old.isSameProcess(brokers.get(old.broker()))) {
+                LOG.info(
+                        "Broker {} left the cluster: {}; incarnation={}, brokerId={}",
+                        old.broker(),
+                        old.isRunning() ? "its session ended" : "it shut down cleanly",
+                        old.incarnation(),
+                        brokerId);
+            }
+        }
+        shrinks.keySet().retainAll(view.partitions());
+        batcher.resetBackoff();
+    }
+
+    void probeFailed(int broker, long incarnation, long nowNs) {
+        downIncarnations.put(broker, incarnation);
+        suspects.add(new Suspect(new Replica(broker, incarnation), nowNs + DOWN_GRACE_NS));
+    }
+
+    void isrProposed(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
+        shrinks.put(id, new Shrink(proposed, shrinkReasons));
+    }
+
+    void stateChanged(@Nullable VersionedRecord previous, VersionedRecord current) {
+        PartitionState after = current.state();
+        String name = view.nameOf(current.id());
+        LOG.debug("New state of {}: {}; brokerId={}", name, after, brokerId);
+        Shrink shrink = shrinks.remove(current.id());
+        if (previous == null || after.leader().broker() != brokerId) {
+            return;
+        }
+        PartitionState before = previous.state();
+        if (!before.loss().equals(after.loss())) {
+            LOG.warn(
+                    "Unclean leader election: broker {} leads {} and committed records may be lost; leaderEpoch={},"
+                            + " lostFrom={}",
+                    brokerId,
+                    name,
+                    after.loss().leaderEpoch(),
+                    after.loss().fromOffset() < 0
+                            ? "unknown"
+                            : Long.toString(after.loss().fromOffset()));
+        }
+        if (before.leader().broker() != brokerId) {
+            String from = before.leader().isNone()
+                    ? "none"
+                    : "broker " + before.leader().broker();
+            batcher.add(
+                    Level.INFO,
+                    "Moving leadership of",
+                    name,
+                    " from " + from + " to broker " + brokerId,
+                    () -> electionReason(before.leader(), after));
+        }
+        isrChanged(name, before, after, shrink != null && shrink.proposed.equals(after) ? shrink.reasons : Map.of());
+    }
+
+    private void isrChanged(String name, PartitionState before, PartitionState after, Map<Integer, String> reasons) {
+        List<Replica> removed = missingFrom(after, before.isr());
+        List<Replica> added = missingFrom(before, after.isr());
+        String change = " from " + ids(before.isr()) + " to " + ids(after.isr());
+        String belowMin = after.hasMinIsr()
+                ? ""
+                : "; below min ISR " + after.effectiveMinIsr() + ", so writes with acks ALL are rejected";
+        if (!removed.isEmpty()) {
+            Supplier<String> reason = () -> removed.stream()
+                    .map(member -> removalReason(member, after, reasons.get(member.broker())))
+                    .collect(Collectors.joining(", ", "", belowMin));
+            String event = added.isEmpty() ? "Shrinking ISR of" : "Changing ISR of";
+            batcher.add(after.hasMinIsr() ? Level.INFO : Level.WARN, event, name, change, reason);
+        } else if (before.hasMinIsr() && !after.hasMinIsr()) {
+            batcher.add(Level.WARN, "Raising min ISR of", name, "", () -> "the configuration changed" + belowMin);
+        } else if (!added.isEmpty()) {
+            String restored = after.hasMinIsr() && !before.hasMinIsr() ? "; min ISR is restored" : "";
+            String reason = added.stream()
+                    .map(member -> "broker " + member.broker() + " has caught up")
+                    .collect(Collectors.joining(", ", "", restored));
+            batcher.addWithBackoff("Expanding ISR of", name, change, reason);
+        }
+    }
+
+    private String electionReason(Replica oldLeader, PartitionState after) {
+        if (oldLeader.isNone()) {
+            return "there was no leader";
+        }
+        if (!after.isr().contains(oldLeader)) {
+            return removalReason(oldLeader, after, null);
+        }
+        return after.assignment().get(0) == brokerId ? "it is the preferred leader" : "the controller elected it";
+    }
+
+    private String removalReason(Replica member, PartitionState after, @Nullable String leadersReason) {
+        String reason;
+        if (!after.isReplica(member.broker())) {
+            reason = "was removed by a reassignment";
+        } else if (isIn(leavingIncarnations, member)) {
+            reason = "is shutting down";
+        } else if (leadersReason != null) {
+            reason = leadersReason;
+        } else if (!isRegistered(member)) {
+            reason = brokers.containsKey(member.broker()) ? "has a new incarnation" : "is no longer registered";
+        } else {
+            reason = isIn(downIncarnations, member) ? "is down" : "was removed by the controller";
+        }
+        return "broker " + member.broker() + " " + reason;
+    }
+
+    void tick(long nowNs) {
+        while (!suspects.isEmpty() && suspects.get(0).dueNs - nowNs <= 0) {
+            Replica process = suspects.remove(0).process;
+            if (isRegistered(process) && !isIn(leavingIncarnations, process)) {
+                LOG.warn(
+                        "Broker {} is down: it is registered, but no longer serves its port; incarnation={},"
+                                + " brokerId={}",
+                        process.broker(),
+                        process.incarnation(),
+                        brokerId);
+            }
+        }
+        batcher.tick(nowNs);
+    }
+
+    private boolean isRegistered(Replica process) {
+        BrokerRegistration broker = brokers.get(process.broker());
+        return broker != null && broker.incarnation() == process.incarnation();
+    }
+
+    private static boolean isIn(Map<Integer, Long> incarnations, Replica process) {
+        return incarnations.getOrDefault(process.broker(), -1L) == process.incarnation();
+    }
+
+    private static List<Replica> missingFrom(PartitionState state, List<Replica> members) {
+        return members.stream()
+                .filter(member -> state.isrIncarnation(member.broker()) < 0)
+                .sorted(Comparator.comparingInt(Replica::broker))
+                .toList();
+    }
+
+    private static String ids(List<Replica> members) {
+        return members.stream()
+                .map(Replica::broker)
+                .sorted()
+                .map(String::valueOf)
+                .collect(Collectors.joining(",", "[", "]"));
+    }
+}
