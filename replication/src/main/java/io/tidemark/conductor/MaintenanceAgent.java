@@ -11,6 +11,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.ProducerTable;
+import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.LogHandle;
 import io.tidemark.pipeline.PartitionGauge;
 import java.time.Duration;
@@ -260,7 +261,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 // Its latest leader epoch is unknown.
                 return false;
             }
-            if (log.latestEpoch() >= leaderEpoch) {
+            // Half the margin, because this log may have later epochs than any that the rebuild saw.
+            boolean wasRebuilt = (long) leaderEpoch - log.latestEpoch() >= StoreRollback.REBUILD_EPOCH_MARGIN / 2;
+            if (log.latestEpoch() >= leaderEpoch || wasRebuilt) {
                 log.close();
                 return false;
             }

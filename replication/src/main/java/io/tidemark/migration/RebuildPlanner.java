@@ -9,6 +9,7 @@ import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Computes the new content of the store from the inventories and its old content. Pure. */
 final class RebuildPlanner {
     /** Added to epochs and revisions, because those in which nothing was written leave no trace on disk. */
-    static final int EPOCH_MARGIN = 100_000;
+    static final int EPOCH_MARGIN = StoreRollback.REBUILD_EPOCH_MARGIN;
 
     private static final long PRODUCER_ID_MARGIN = 1L << 32;
 

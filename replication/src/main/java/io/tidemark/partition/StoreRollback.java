@@ -5,6 +5,9 @@ public final class StoreRollback {
     /** What the operator has to do. */
     public static final String REPAIR = "stop all brokers and run `tidemark metadata rebuild`";
 
+    /** The amount by which a metadata rebuild raises every leader epoch. */
+    public static final int REBUILD_EPOCH_MARGIN = 100_000;
+
     private StoreRollback() {}
 
     /** Returns the error message for evidence given as name=value pairs. */
