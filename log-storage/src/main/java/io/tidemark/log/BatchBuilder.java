@@ -13,13 +13,14 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one record batch at a time in off-heap memory: {@link #reset()}, {@link #append} while
- * {@link #hasRoomFor} says so, {@link #build}, hand {@link #buffer()} on. The memory is its own or was given, is used
- * again for the next batch, and is left to the garbage collector. Codec, transactional and control bit are settings
- * that stay from one batch to the next. Not thread-safe. No garbage per record; a codec makes some per batch.
+ * Builds record batches in off-heap memory. Call {@link #reset()}, {@link #append} while {@link #hasRoomFor} is true,
+ * then {@link #build} and read {@link #buffer()}. The memory is reused for each batch and freed by the garbage
+ * collector. The codec and the transactional and control flags persist across batches.
+ *
+ * <p>Not thread-safe. Does not allocate per record; a codec allocates per batch.
  */
 public final class BatchBuilder {
-    /** Most records of one batch. */
+    /** Maximum number of records of one batch. */
     public static final int RECORDS_MAX = 1 << 20;
 
     private final UnsafeBuffer buffer;
@@ -36,27 +37,28 @@ public final class BatchBuilder {
     private long maxTimestamp;
 
     /**
-     * A builder with memory of its own.
+     * Creates a builder that allocates its own memory.
      *
-     * @param capacityBytes greatest size of a batch, header included
-     * @throws IllegalArgumentException when it is smaller than a batch header
+     * @param capacityBytes maximum size of a batch, header included
+     * @throws IllegalArgumentException if it is smaller than a batch header
      */
     public BatchBuilder(int capacityBytes) {
         this(ByteBuffer.allocateDirect(Math.max(capacityBytes, 0)));
     }
 
     /**
-     * A builder in given memory, from its first byte to its capacity.
+     * Creates a builder that uses the whole capacity of the given buffer.
      *
-     * @param memory a direct byte buffer that nobody else uses meanwhile
-     * @throws IllegalArgumentException when it is smaller than a batch header or not direct
+     * @param memory a direct buffer for the exclusive use of the builder
+     * @throws IllegalArgumentException if it is smaller than a batch header or not direct
      */
     public BatchBuilder(ByteBuffer memory) {
         JvmFlags.require();
         if (memory.capacity() < BatchDescriptor.HEADER_LENGTH || !memory.isDirect()) {
-            throw new IllegalArgumentException("memory for batches must be direct and take a header: capacityBytes="
-                    + memory.capacity() + ", direct=" + memory.isDirect() + ", least="
-                    + BatchDescriptor.HEADER_LENGTH);
+            throw new IllegalArgumentException(
+                    "memory for batches must be direct and large enough for a header: capacityBytes="
+                            + memory.capacity() + ", direct=" + memory.isDirect() + ", least="
+                            + BatchDescriptor.HEADER_LENGTH);
         }
         final ByteBuffer whole = memory.duplicate();
         whole.clear();
@@ -66,12 +68,12 @@ public final class BatchBuilder {
     }
 
     /**
-     * Compresses the records of each batch when it is built. A batch that would not become smaller stays as it is and
-     * says so in its header. Needs memory of about twice the largest batch beside the builder's.
+     * Sets the compression codec. A batch that would not shrink is left uncompressed. Compression needs additional
+     * memory of about twice the largest batch.
      *
      * @param compression the codec; {@link Compression#NONE}, the default, for none
      * @return this
-     * @throws MissingCodecException when the codec's library is not there
+     * @throws MissingCodecException if the codec's library is missing
      */
     public BatchBuilder compression(Compression compression) {
         compressor = compression == Compression.NONE ? null : new Compressor(compression);
@@ -79,9 +81,8 @@ public final class BatchBuilder {
     }
 
     /**
-     * Compresses as another builder does, with the memory of that one. Both are built by one thread.
+     * Shares another builder's codec, if any, and its working memory. Both builders must be used by one thread.
      *
-     * @param other whose codec is taken, or none if it has none
      * @return this
      */
     public BatchBuilder compressionOf(BatchBuilder other) {
@@ -90,7 +91,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * Says that the records are part of a transaction of their producer.
+     * Marks the records as part of a transaction.
      *
      * @param isTransactional the bit, false by default
      * @return this
@@ -100,7 +101,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * Says that the records are marks of the system and not of users.
+     * Marks the records as control records.
      *
      * @param isControl the bit, false by default
      * @return this
@@ -124,7 +125,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * The bytes that a record without headers takes at most.
+     * Returns the maximum size in bytes of a record without headers.
      *
      * @param keyLength bytes of the key, -1 or 0 when there is none
      * @param valueLength bytes of the value, -1 or 0 when there is none
@@ -135,7 +136,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * Whether one more record without headers surely fits.
+     * Returns whether one more record without headers is guaranteed to fit.
      *
      * @param keyLength bytes of the key, -1 or 0 when there is none
      * @param valueLength bytes of the value, -1 or 0 when there is none
@@ -146,7 +147,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * Whether one more record surely fits.
+     * Returns whether one more record is guaranteed to fit.
      *
      * @param keyLength bytes of the key, -1 or 0 when there is none
      * @param valueLength bytes of the value, -1 or 0 when there is none
@@ -161,10 +162,10 @@ public final class BatchBuilder {
     /**
      * Adds a record without headers.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
      * @param key bytes, or null
      * @param value bytes, or null: a tombstone
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(long timestamp, byte @Nullable [] key, byte @Nullable [] value) {
         append(timestamp, key, value, null);
@@ -173,11 +174,11 @@ public final class BatchBuilder {
     /**
      * Adds a record.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
      * @param key bytes, or null
      * @param value bytes, or null: a tombstone
      * @param headers copied, or null for none
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(
             long timestamp, byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
@@ -192,11 +193,11 @@ public final class BatchBuilder {
     /**
      * Adds a record with a value and neither key nor headers.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
-     * @param value that holds the bytes
-     * @param valueIndex of the first byte
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
+     * @param value the buffer that holds the bytes
+     * @param valueIndex the index of the first byte
      * @param valueLength number of bytes
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(long timestamp, DirectBuffer value, int valueIndex, int valueLength) {
         if (valueIndex < 0 || valueLength < 0 || valueLength > value.capacity() - valueIndex) {
@@ -207,15 +208,15 @@ public final class BatchBuilder {
     }
 
     /**
-     * Adds a record whose key and value stand in one buffer, without headers.
+     * Adds a record whose key and value are in one buffer, without headers.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
-     * @param source that holds the bytes
-     * @param keyIndex of the first byte of the key
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
+     * @param source the buffer that holds the bytes
+     * @param keyIndex the index of the first byte of the key
      * @param keyLength number of bytes of the key, -1 when it is null
-     * @param valueIndex of the first byte of the value
+     * @param valueIndex the index of the first byte of the value
      * @param valueLength number of bytes of the value, -1 when it is null
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(
             long timestamp, DirectBuffer source, int keyIndex, int keyLength, int valueIndex, int valueLength) {
@@ -228,11 +229,11 @@ public final class BatchBuilder {
     /**
      * Adds a record whose key and value are the remaining bytes of two buffers. Their positions do not change.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
      * @param key bytes, or null
      * @param value bytes, or null: a tombstone
      * @param headers copied, or null for none
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void appendBuffers(
             long timestamp, @Nullable ByteBuffer key, @Nullable ByteBuffer value, @Nullable RecordHeaders headers) {
@@ -247,11 +248,11 @@ public final class BatchBuilder {
     /**
      * Adds a record whose key and value are two whole buffers, from index 0 to their capacity.
      *
-     * @param timestamp milliseconds since the epoch of Unix, -1 for none
+     * @param timestamp milliseconds since the Unix epoch, -1 for none
      * @param key bytes, or null
      * @param value bytes, or null: a tombstone
      * @param headers copied, or null for none
-     * @throws IllegalStateException when the record does not surely fit, see {@link #hasRoomFor}, or the batch is built
+     * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void appendBuffers(
             long timestamp, @Nullable DirectBuffer key, @Nullable DirectBuffer value, @Nullable RecordHeaders headers) {
@@ -265,12 +266,12 @@ public final class BatchBuilder {
 
     private void checkAppend(long timestamp, int keyLength, int valueLength, int headersBytes) {
         if (isBuilt) {
-            throw new IllegalStateException("the batch was built: recordCount=" + recordCount
+            throw new IllegalStateException("the batch is already built: recordCount=" + recordCount
                     + "; reset the builder before the first record of the next batch");
         }
         if (timestamp < BatchDescriptor.NO_TIMESTAMP) {
             throw new IllegalArgumentException("timestamp is below -1: timestamp=" + timestamp
-                    + "; give milliseconds since the epoch of Unix, or -1 for none");
+                    + "; use milliseconds since the Unix epoch, or -1 for none");
         }
         if (!hasRoomFor(keyLength, valueLength, headersBytes)) {
             throw new IllegalStateException("record does not fit into the batch: recordCount=" + recordCount
@@ -361,24 +362,20 @@ public final class BatchBuilder {
         return Varint.putLong(buffer, at, value);
     }
 
-    /**
-     * The number of records so far.
-     *
-     * @return a count
-     */
+    /** Returns the number of records so far. */
     public int recordCount() {
         return recordCount;
     }
 
     /**
-     * Completes the batch: its offset is 0 and its epoch {@link Log#NO_EPOCH} until a log assigns both. Its records are
-     * compressed if a codec is set. A batch that was built is not appended to; asking again only stamps it anew.
+     * Completes the batch, compressing it if a codec is set. Its offset is 0 and its epoch {@link Log#NO_EPOCH} until a
+     * log assigns them. No more records can be appended; a second call only updates the producer fields.
      *
      * @param producerId id of the idempotent producer, -1 when there is none
      * @param producerEpoch its epoch, -1 when there is none
      * @param baseSequence sequence number of the first record, -1 when there is none
      * @return the length of the batch in bytes
-     * @throws IllegalStateException when the batch has no record
+     * @throws IllegalStateException if the batch has no record
      */
     public int build(long producerId, short producerEpoch, int baseSequence) {
         if (recordCount == 0) {
@@ -413,8 +410,8 @@ public final class BatchBuilder {
     }
 
     /**
-     * Gives the built batch another producer state and a new checksum: for sending it again after the producer's epoch
-     * was raised. Offset and records stay.
+     * Replaces the producer fields and checksum of the built batch, for a retry after the producer epoch was bumped.
+     * The offset and records are unchanged.
      *
      * @param producerId id of the idempotent producer, -1 when there is none
      * @param producerEpoch its epoch, -1 when there is none
@@ -429,7 +426,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * The buffer that holds the batch, from index 0 on. It is overwritten by the next batch.
+     * Returns the buffer that holds the batch, from index 0 on. It is overwritten by the next batch.
      *
      * @return the builder's memory
      */
@@ -438,7 +435,7 @@ public final class BatchBuilder {
     }
 
     /**
-     * The size of the batch so far.
+     * Returns the size of the batch so far.
      *
      * @return bytes, header included
      */

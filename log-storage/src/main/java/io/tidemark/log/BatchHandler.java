@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-/** Takes batches one after the other. */
+/** A callback that receives record batches. */
 @FunctionalInterface
 public interface BatchHandler {
     /**

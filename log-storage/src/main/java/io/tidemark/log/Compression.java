@@ -3,11 +3,11 @@ package io.tidemark.log;
 import java.util.Locale;
 
 /**
- * How the records of a batch are compressed. Reading and writing needs the library named here on the class path or the
- * module path, but for {@link #NONE} and {@link #GZIP}; none of them comes with this one.
+ * The compression codec of a batch. Except for {@link #NONE} and {@link #GZIP}, the application must put the codec's
+ * {@link #artifact()} on the class path or module path.
  */
 public enum Compression {
-    /** Not at all. */
+    /** No compression. */
     NONE(0, ""),
     /** Gzip, by the JDK. */
     GZIP(1, ""),
@@ -19,8 +19,7 @@ public enum Compression {
     ZSTD(4, "com.github.luben:zstd-jni");
 
     /**
-     * Most bytes that the records of one batch may take when they are not compressed: 64 MiB. A batch that would take
-     * more is refused by a leader and by a reader alike, whatever its size.
+     * Maximum uncompressed size of the records of one batch: 64 MiB. Leaders and readers both reject larger batches.
      */
     public static final int DECOMPRESSED_BYTES_MAX = 64 << 20;
 
@@ -33,7 +32,7 @@ public enum Compression {
     }
 
     /**
-     * The number in the attributes of a batch.
+     * Returns the number in the attributes of a batch.
      *
      * @return 0 to 4
      */
@@ -41,17 +40,13 @@ public enum Compression {
         return id;
     }
 
-    /**
-     * The name that people write.
-     *
-     * @return in lower case
-     */
+    /** Returns the lower-case name. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
     /**
-     * The library that must be there.
+     * Returns the library that this codec requires.
      *
      * @return {@code group:artifact} as Maven names it, empty when none is needed
      */
@@ -60,11 +55,9 @@ public enum Compression {
     }
 
     /**
-     * The codec of a number.
+     * Returns the codec with the given id from a batch's attributes.
      *
-     * @param id as the attributes of a batch state it
-     * @return the codec
-     * @throws IllegalArgumentException when the format knows no such number
+     * @throws IllegalArgumentException if the id is unknown
      */
     public static Compression ofId(int id) {
         return switch (id) {

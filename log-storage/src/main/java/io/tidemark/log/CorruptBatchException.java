@@ -1,13 +1,13 @@
 package io.tidemark.log;
 
-/** The checksum of a record batch does not match: its bytes were changed after it was built. */
+/** Thrown when the checksum of a record batch does not match its contents. */
 public final class CorruptBatchException extends InvalidBatchException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * An error without a cause.
+     * Creates the exception.
      *
-     * @param message what, where, what to do
+     * @param message the detail message
      */
     public CorruptBatchException(String message) {
         super(message);

@@ -1,17 +1,17 @@
 package io.tidemark.log;
 
 /**
- * There is no space left (or the quota is used up) for what was to be appended, or to note what was to be done. Nothing
- * of it happened, the log goes on as it was, and the call may be tried again once space has been freed.
+ * Thrown when disk space or quota is exhausted. The operation had no effect, the log remains usable, and the call can
+ * be retried once space is freed.
  */
 public final class DiskFullException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * An error with a cause.
+     * Creates the exception.
      *
-     * @param message what, where, what to do
-     * @param cause what the file system said
+     * @param message the detail message
+     * @param cause the cause
      */
     public DiskFullException(String message, Throwable cause) {
         super(message, cause);

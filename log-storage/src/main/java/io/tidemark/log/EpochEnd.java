@@ -1,9 +1,9 @@
 package io.tidemark.log;
 
 /**
- * Where a leader epoch ends in a log. Source: KIP-279.
+ * The end of a leader epoch in a log (KIP-279).
  *
- * @param epoch the greatest known epoch that is not above the one asked for; {@link Log#NO_EPOCH} when there is none
- * @param endOffset where it ends, exclusive; the log's start when there is no such epoch
+ * @param epoch the largest known epoch that is not above the one requested; {@link Log#NO_EPOCH} when there is none
+ * @param endOffset where it ends, exclusive; the log start when there is no such epoch
  */
 public record EpochEnd(int epoch, long endOffset) {}

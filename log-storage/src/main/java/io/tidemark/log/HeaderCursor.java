@@ -7,8 +7,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the headers of one record in place, in their order; keys may repeat. No garbage but for the copies that are
- * asked for. Not thread-safe; valid as long as the {@link RecordCursor} that gave it stays on the record.
+ * Iterates over a record's headers in place and in order; keys may repeat. Only the methods that return copies
+ * allocate. Not thread-safe, and valid only until its {@link RecordCursor} advances.
  */
 public final class HeaderCursor {
     private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
@@ -19,17 +19,9 @@ public final class HeaderCursor {
     private int valueOffset;
     private int valueLength;
 
-    /** A cursor over nothing. */
     HeaderCursor() {}
 
-    /**
-     * Goes before the first header of a record that was checked.
-     *
-     * @param records that holds it
-     * @param index of the first header
-     * @param count number of headers
-     * @return this
-     */
+    /** Positions the cursor before the first header of a validated record. */
     HeaderCursor wrap(DirectBuffer records, int index, int count) {
         buffer = records;
         next = index;
@@ -38,7 +30,7 @@ public final class HeaderCursor {
     }
 
     /**
-     * Goes to the next header.
+     * Advances to the next header.
      *
      * @return false when there is none
      */
@@ -60,7 +52,7 @@ public final class HeaderCursor {
     }
 
     /**
-     * The buffer that the offsets below point into.
+     * Returns the buffer that the offsets below point into.
      *
      * @return the records' buffer
      */
@@ -68,17 +60,13 @@ public final class HeaderCursor {
         return buffer;
     }
 
-    /**
-     * Where the key begins in the buffer.
-     *
-     * @return an index
-     */
+    /** Returns where the key begins in the buffer. */
     public int keyOffset() {
         return keyOffset;
     }
 
     /**
-     * The length of the key.
+     * Returns the length of the key.
      *
      * @return bytes, 0 or more
      */
@@ -86,17 +74,13 @@ public final class HeaderCursor {
         return keyLength;
     }
 
-    /**
-     * Where the value begins in the buffer.
-     *
-     * @return an index
-     */
+    /** Returns where the value begins in the buffer. */
     public int valueOffset() {
         return valueOffset;
     }
 
     /**
-     * The length of the value.
+     * Returns the length of the value.
      *
      * @return bytes, -1 when the value is null
      */
@@ -104,11 +88,7 @@ public final class HeaderCursor {
         return valueLength;
     }
 
-    /**
-     * The key as text.
-     *
-     * @return a new text; bytes that are no UTF-8 come as replacement characters
-     */
+    /** Returns the key, decoded as UTF-8 with replacement characters for malformed input. */
     public String key() {
         final byte[] bytes = new byte[keyLength];
         buffer.getBytes(keyOffset, bytes);
@@ -116,7 +96,7 @@ public final class HeaderCursor {
     }
 
     /**
-     * A copy of the value.
+     * Returns a copy of the value.
      *
      * @return new bytes, or null when the value is null
      */

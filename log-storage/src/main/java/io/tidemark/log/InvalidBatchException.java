@@ -1,13 +1,13 @@
 package io.tidemark.log;
 
-/** Bytes that were given as a record batch are none, or may not be appended. Nothing of that batch was stored. */
+/** Thrown when a record batch is malformed or cannot be appended. No part of that batch was stored. */
 public class InvalidBatchException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * An error without a cause.
+     * Creates the exception.
      *
-     * @param message what, where, what to do
+     * @param message the detail message
      */
     public InvalidBatchException(String message) {
         super(message);

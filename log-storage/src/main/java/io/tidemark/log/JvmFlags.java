@@ -3,8 +3,8 @@ package io.tidemark.log;
 import org.agrona.DirectBuffer;
 
 /**
- * Checks that the JVM was started with the flag that Agrona 2 needs. Without it Agrona's buffers throw an
- * {@code IllegalAccessError} far from the cause, so every entry point runs this check first. Agrona 1.x needs no flag.
+ * Checks that the JVM was started with the flag that Agrona 2 needs. Without it Agrona's buffers throw an {@code
+ * IllegalAccessError} far from the cause, so every entry point runs this check first. Agrona 1.x needs no flag.
  */
 public final class JvmFlags {
     private static final String PACKAGE = "jdk.internal.misc";
@@ -12,9 +12,9 @@ public final class JvmFlags {
     private JvmFlags() {}
 
     /**
-     * Does nothing when Agrona can work. This method itself loads no class that needs the flag.
+     * Checks that Agrona can run, without loading any class that needs the flag.
      *
-     * @throws IllegalStateException when the flag is missing; the message holds the flag
+     * @throws IllegalStateException if the flag is missing; the message holds the flag
      */
     public static void require() {
         // A class literal does not initialize the class.

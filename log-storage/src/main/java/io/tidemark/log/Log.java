@@ -19,24 +19,24 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log: batches of records in the order of their offsets, in segment files of one folder. It comes from a
- * {@link LogStore}, or alone from {@link #open}.
+ * An append-only sequence of record batches, stored in the segment files of one directory. Obtain one from a {@link
+ * LogStore}, or a standalone one from {@link #open}.
  *
- * <p><b>Threading.</b> The methods that append, begin epochs and truncate belong to one thread, the owner: the first
- * one that calls any of them, until it calls {@link #giveUp()}. Everything else may be called by any thread. What an
- * append stored is seen by every read that begins after it. Maintenance sometimes wants the owner to do something with
- * the active segment while nothing is appended, so that old records go and files are closed: an owner that may be idle
- * for long calls {@link #doOwnerWork()} when {@link #hasOwnerWork()} says so; the next append does it otherwise.
+ * <p><b>Threading.</b> Only the owner thread may append, start epochs and truncate. The first thread to do so is the
+ * owner until it calls {@link #releaseOwnership()}. Other methods are thread-safe. An append is visible to every read
+ * that starts after it. To delete old records and close files, maintenance sometimes needs the owner to roll or unmap
+ * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
+ * when {@link #hasOwnerWork()} is true.
  *
- * <p><b>Errors.</b> After a failed write or force the log has failed for good ({@link #isFailed()}): it takes nothing
- * more until it is closed and opened again. A full disk does not make it fail; see {@link DiskFullException}.
+ * <p><b>Errors.</b> After a failed write or fsync the log rejects writes until it is reopened (see {@link
+ * #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
- * <p><b>Cost.</b> An append is one copy and a checksum; a read is a look-up. Neither makes garbage.
+ * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
  */
 public final class Log implements AutoCloseable {
-    /** Stands for an offset that is not there. */
+    /** Indicates the absence of an offset. */
     public static final long NO_OFFSET = -1;
-    /** Stands for an epoch that is not there. */
+    /** Indicates the absence of an epoch. */
     public static final int NO_EPOCH = -1;
 
     private final LogState state;
@@ -52,13 +52,6 @@ public final class Log implements AutoCloseable {
     private final RecoveryReport report;
     private @Nullable LogRunner own;
 
-    /**
-     * A log whose folder was opened.
-     *
-     * @param state of the log
-     * @param report what the opening had to do
-     * @param isShared whether any thread may append
-     */
     Log(LogState state, RecoveryReport report, boolean isShared) {
         this.state = state;
         this.report = report;
@@ -74,37 +67,32 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Opens a log that is used alone, or makes it, with the defaults. Any thread may append to it, and a thread of its
-     * own does the maintenance. The folder is a data folder of its own, which no other process and nobody else in this
-     * JVM may have open. Closing the log ends the thread and closes the folder.
+     * Opens or creates a standalone log with default settings. Any thread may append, and a background thread runs
+     * maintenance. The directory is locked against other processes and other users in this JVM. Closing the log stops
+     * the thread and releases the lock.
      *
-     * @param dir the data folder, made when it is not there
+     * @param dir the data directory, created when it is missing
      * @return the log
-     * @throws StorageException when the folder is in use, cannot be read or is damaged
+     * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
     public static Log open(Path dir) {
-        return StandaloneLogRunner.openAlone(dir, LogConfig.defaults(), true);
+        return StandaloneLogRunner.openStandalone(dir, LogConfig.defaults(), true);
     }
 
     /**
-     * Opens a log that is used alone, or makes it. One thread appends, and the caller has {@link #maintain()} called.
-     * The folder is a data folder of its own, which no other process and nobody else in this JVM may have open. Closing
-     * the log closes the folder.
+     * Opens or creates a standalone log with a single appending thread. The caller must call {@link #maintain()}
+     * periodically. Until the log is closed, the directory is locked against other processes and other users in this
+     * JVM.
      *
-     * @param dir the data folder, made when it is not there
+     * @param dir the data directory, created when it is missing
      * @param config settings
      * @return the log
-     * @throws StorageException when the folder is in use, cannot be read or is damaged
+     * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
     public static Log open(Path dir, LogConfig config) {
-        return StandaloneLogRunner.openAlone(dir, config, false);
+        return StandaloneLogRunner.openStandalone(dir, config, false);
     }
 
-    /**
-     * Makes the log one that is used alone.
-     *
-     * @param maintenance that ends with it
-     */
     void own(LogRunner maintenance) {
         own = maintenance;
     }
@@ -130,12 +118,12 @@ public final class Log implements AutoCloseable {
         return state.view().startOffset();
     }
 
-    /** {@return the next offset to be written, the exclusive end of what can be read} */
+    /** Returns the next offset to be written. */
     public long logEndOffset() {
         return state.view().endOffset();
     }
 
-    /** {@return the exclusive end of what survives a power failure, at most the log's end} */
+    /** Returns the offset below which records survive a power failure; at most the log end offset. */
     public long flushedOffset() {
         return state.flushedOffset();
     }
@@ -145,17 +133,13 @@ public final class Log implements AutoCloseable {
         return state.epochs().latest();
     }
 
-    /**
-     * The size of the log.
-     *
-     * @return bytes of all batches that are kept, those of a first segment included that lie before the log's start
-     */
+    /** Returns the size in bytes of all retained batches, including those of the first segment below the log start. */
     public long sizeBytes() {
         return state.view().sizeBytes();
     }
 
     /**
-     * Whether a write or force failed, so that the log takes nothing more.
+     * Returns whether the log rejects writes because a write or fsync failed.
      *
      * @return true until the log is closed and opened again
      */
@@ -164,29 +148,22 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Stops the log for good because a store into its memory may have been lost. The JVM reports a fault of mapped
-     * memory late in compiled code, when the call that met it has returned: who catches such an {@link InternalError}
-     * tells it to every log used since. The next opening checks the batches, whatever the close says. Owner thread.
-     *
-     * @param cause as caught
+     * Fails the log because a write to mapped memory may have been lost. Compiled code can raise the {@link
+     * InternalError} after the faulting call has returned, so report it to every log that was recently used. The next
+     * open validates the batches, regardless of how the log is closed. Owner thread only.
      */
     public void suspect(InternalError cause) {
         state.fail("mapped memory could not be accessed", cause);
     }
 
-    /**
-     * What the opening of this log had to do.
-     *
-     * @return a report
-     */
+    /** Returns the recovery work done when this log was opened. */
     public RecoveryReport recoveryReport() {
         return report;
     }
 
     /**
-     * How often an append to the active segment had to preallocate because {@link LogStore#maintain()} was behind.
-     *
-     * @return a count
+     * Returns how often an append to the active segment had to preallocate because {@link LogStore#maintain()} was
+     * behind.
      */
     public long preallocationStalls() {
         final SegmentWriter writer = state.writer();
@@ -194,16 +171,17 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Appends one batch as leader: the log's copy gets the log's end as base offset, and the epoch. Owner thread.
+     * Appends one batch as leader, assigning the log end offset and the given epoch to the stored copy. Owner thread
+     * only.
      *
-     * @param batch that holds it: a byte array or a direct byte buffer, never a mapped file
-     * @param index where it begins
-     * @param length of it; exactly one batch
+     * @param batch the buffer that holds it: a byte array or a direct byte buffer, never a mapped file
+     * @param index the start of the batch in the buffer
+     * @param length the length in bytes; exactly one batch
      * @param leaderEpoch 0 or more, not below the latest; a new one begins with this batch
      * @return the base offset
-     * @throws InvalidBatchException when the bytes are not one good batch; nothing was stored
-     * @throws DiskFullException when there is no space; nothing was stored
-     * @throws StorageException when the log failed before or fails now
+     * @throws InvalidBatchException if the bytes are not one valid batch; nothing was stored
+     * @throws DiskFullException if there is no space; nothing was stored
+     * @throws StorageException if the log has failed
      */
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
         ownership.enter();
@@ -217,7 +195,7 @@ public final class Log implements AutoCloseable {
     /**
      * Appends one record without a key, see {@link #append(byte[], byte[])}.
      *
-     * @param value of the record
+     * @param value the value of the record
      * @return its offset
      */
     public long append(byte[] value) {
@@ -225,15 +203,15 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Appends one record, in a batch of its own and in the latest epoch. Readers see it at once; {@link #flush()} makes
-     * it survive a power failure. Owner thread, or any when the log was opened by {@link #open(Path)}.
+     * Appends one record, in a batch of its own and in the latest epoch. Readers see it immediately; {@link #flush()}
+     * makes it survive a power failure. Owner thread, or any when the log was opened by {@link #open(Path)}.
      *
-     * @param key null when it has none
-     * @param value null says that the key was deleted
+     * @param key the key, or null
+     * @param value the value, or null for a tombstone
      * @return its offset
-     * @throws InvalidBatchException when it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
-     * @throws DiskFullException when there is no space; nothing was stored
-     * @throws StorageException when the log failed before or fails now
+     * @throws InvalidBatchException if it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
+     * @throws DiskFullException if there is no space; nothing was stored
+     * @throws StorageException if the log has failed
      */
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
         ownership.enter();
@@ -245,16 +223,16 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Appends the records that a builder holds, as one batch in the latest epoch: with headers and times of their own,
-     * and compressed if the builder says so. The builder may be reset and filled again afterwards. Owner thread, or any
-     * when the log was opened by {@link #open(Path)}.
+     * Appends a builder's records as one batch in the latest epoch, keeping their headers, timestamps and compression.
+     * The builder can be reset and reused afterwards. Owner thread only, unless the log was opened by {@link
+     * #open(Path)}.
      *
-     * @param batch with one record or more
+     * @param batch a builder with at least one record
      * @return the offset of the first
-     * @throws IllegalStateException when it has no record
-     * @throws InvalidBatchException when it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
-     * @throws DiskFullException when there is no space; nothing was stored
-     * @throws StorageException when the log failed before or fails now
+     * @throws IllegalStateException if it has no record
+     * @throws InvalidBatchException if it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
+     * @throws DiskFullException if there is no space; nothing was stored
+     * @throws StorageException if the log has failed
      */
     public long append(BatchBuilder batch) {
         ownership.enter();
@@ -266,17 +244,17 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Appends batches as follower: they keep the offsets and epochs that their leader gave them. Owner thread.
+     * Appends batches as follower: they keep the offsets and epochs that their leader gave them. Owner thread only.
      *
      * @param batches one or more whole batches: a byte array or a direct byte buffer, never a mapped file
-     * @param index where the first begins
-     * @param length of all
-     * @param maxEpoch greatest epoch that a batch may carry
+     * @param index the index where the first begins
+     * @param length the total length
+     * @param maxEpoch largest epoch that a batch may carry
      * @return the new end of the log
-     * @throws InvalidBatchException when a batch is no good, its offset is below the log's end, or its epoch is above
+     * @throws InvalidBatchException if a batch is invalid, its offset is below the log end, or its epoch is above
      *     {@code maxEpoch} or below the latest; nothing of that batch was stored, but those before it were
-     * @throws DiskFullException when there is no space; the batches before were stored
-     * @throws StorageException when the log failed before or fails now
+     * @throws DiskFullException if there is no space; the batches before were stored
+     * @throws StorageException if the log has failed
      */
     public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
         ownership.enter();
@@ -288,11 +266,12 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Begins an epoch at the log's end: in memory at once, on the disk with the next maintenance. Owner thread.
+     * Starts a leader epoch at the log end. It takes effect immediately and is persisted by the next maintenance cycle.
+     * Owner thread only.
      *
-     * @param leaderEpoch not below the latest; nothing happens when it is the latest
-     * @throws IllegalArgumentException when it is below the latest
-     * @throws StorageException when the log failed before
+     * @param leaderEpoch not below the latest; has no effect if it is the latest
+     * @throws IllegalArgumentException if it is below the latest
+     * @throws StorageException if the log has failed
      */
     public void startEpoch(int leaderEpoch) {
         ownership.enter();
@@ -305,25 +284,22 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Where an epoch ends. Source: KIP-279.
-     *
-     * @param epoch asked for
-     * @return the greatest known epoch that is not above it and its end; {@link #NO_EPOCH} and the log's start when
-     *     there is none
+     * Returns the largest known epoch at or below the given one and its end offset (KIP-279), or {@link #NO_EPOCH} and
+     * the log start offset if there is none.
      */
     public EpochEnd endOffsetForEpoch(int epoch) {
         return state.epochs().endOf(epoch, logStartOffset(), logEndOffset());
     }
 
     /**
-     * Removes every batch that holds an offset at or above the one given. Old bytes are not overwritten: leases on them
-     * stay good. Owner thread; blocks for a few forces.
+     * Removes every batch that contains an offset at or above the given one. Existing leases remain valid. Owner thread
+     * only; blocks for several fsyncs.
      *
-     * @param offset the new end; when it lies within a batch, the log ends before that batch, or at its own start when
-     *     that lies within the same batch; below the log's start everything goes and the log begins there
-     * @return the new end, the old one when it is not above {@code offset}
-     * @throws DiskFullException when there is no space to note it; nothing was removed
-     * @throws StorageException when the log failed before or fails now
+     * @param offset the new end offset. Inside a batch it is rounded down to the start of that batch, but not below the
+     *     log start. If it is below the log start, the log is emptied and restarts there.
+     * @return the new end offset; unchanged if it was not above {@code offset}
+     * @throws DiskFullException if there is no space for the checkpoint; nothing was removed
+     * @throws StorageException if the log has failed
      */
     public long truncateTo(long offset) {
         LogState.requireOffset(offset);
@@ -337,10 +313,10 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Removes everything; the log is empty and begins and ends at an offset. Owner thread; blocks for a few forces.
+     * Removes everything; the log is empty and begins and ends at an offset. Owner thread; blocks for a few flushes.
      *
      * @param offset 0 or more
-     * @throws StorageException when the log failed before or fails now
+     * @throws StorageException if the log has failed
      */
     public void truncateFullyAndStartAt(long offset) {
         LogState.requireOffset(offset);
@@ -354,9 +330,9 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Lets an {@link LogDurability#FSYNCED} log gather what is appended until {@link #releaseAppends()}, so that many
-     * batches are written by one call. Nothing of it is seen by readers before, and if the write fails, all of it has
-     * failed. Other logs do not gather. Owner thread.
+     * Makes an {@link LogDurability#FSYNCED} log buffer appends until {@link #releaseAppends()}, so that one write
+     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. Has no
+     * effect on other logs. Owner thread only.
      */
     public void holdAppends() {
         ownership.enter();
@@ -368,9 +344,10 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Writes what was gathered since {@link #holdAppends()} and shows it to readers; does not force it. Owner thread.
+     * Writes the batches buffered since {@link #holdAppends()} and makes them visible, without an fsync. Owner thread
+     * only.
      *
-     * @throws StorageException when the log failed before or fails now
+     * @throws StorageException if the log has failed
      */
     public void releaseAppends() {
         ownership.enter();
@@ -382,8 +359,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Lets another thread become the owner: the next one that calls a method of the owner. The owner itself calls this
-     * when it stops; nothing happens when another thread does.
+     * Releases ownership, so that the next thread to call an owner method becomes the owner. Has no effect unless
+     * called by the current owner.
      */
     public void releaseOwnership() {
         ownership.releaseOwnership();
@@ -401,7 +378,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Whether maintenance left something for the owner to do. Any thread.
+     * Returns whether maintenance left something for the owner to do. Thread-safe.
      *
      * @return true until {@link #doOwnerWork()} or an append did it
      */
@@ -410,11 +387,11 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Does what maintenance left for the owner: rolls an idle segment that is to be deleted, gives back the mapping of
-     * one that others need more. Owner thread; touches files, but forces nothing.
+     * Performs the work requested by maintenance: rolls an idle segment that is due for deletion, or unmaps it. Owner
+     * thread only; does file I/O but no fsync.
      *
-     * @return the number of things done
-     * @throws StorageException when the log failed before or fails now
+     * @return the number of work items completed
+     * @throws StorageException if the log has failed
      */
     public int doOwnerWork() {
         ownership.enter();
@@ -426,16 +403,16 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Removes all records below an offset for good. The log begins there from now on, after any crash too; whole
-     * segments are deleted at once, and the part of a segment when the rest of it goes. Leases stay good. Any thread;
-     * blocks for a few forces.
+     * Durably advances the log start offset. Segments entirely below it are deleted immediately; a partly covered
+     * segment stays on disk until the rest is deleted. Existing leases remain valid. Thread-safe; blocks for several
+     * fsyncs.
      *
-     * @param offset the new start; nothing happens when it is not above the log's start
-     * @return the log's start
-     * @throws OffsetOutOfRangeException when it is above the log's end, or above what may be deleted (the high
-     *     watermark); nothing was removed
-     * @throws DiskFullException when there is no space to note it; nothing was removed
-     * @throws StorageException when the log failed before or fails now
+     * @param offset the new start; has no effect if it is not above the log start
+     * @return the log start
+     * @throws OffsetOutOfRangeException if it is above the log end, or above what may be deleted (the high watermark);
+     *     nothing was removed
+     * @throws DiskFullException if there is no space for the checkpoint; nothing was removed
+     * @throws StorageException if the log has failed
      */
     public long deleteRecordsBefore(long offset) {
         LogState.requireOffset(offset);
@@ -443,75 +420,74 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Forces the log up to an offset at least. When several threads ask at the same time, one force serves all of them.
-     * Any thread; blocks.
+     * Flushes the log to disk at least up to an offset. Concurrent callers share one fsync. Thread-safe; blocks.
      *
-     * @param upToOffset exclusive; nothing happens when it is forced already
-     * @throws IllegalArgumentException when it is above the log's end
-     * @throws StorageException when the log failed before or fails now; then nobody knows what is on the disk
+     * @param upToOffset exclusive; has no effect if it is flushed already
+     * @throws IllegalArgumentException if it is above the log end
+     * @throws StorageException if the log has failed; recent writes may not be durable
      */
     public void flush(long upToOffset) {
         flusher.flush(upToOffset);
     }
 
     /**
-     * Forces everything up to the end of the log, as it is now, to the disk. Any thread; blocks.
+     * Flushes everything up to the end of the log, as it is now, to the disk. Thread-safe; blocks.
      *
-     * @throws StorageException when the log failed before or fails now; then nobody knows what is on the disk
+     * @throws StorageException if the log has failed; recent writes may not be durable
      */
     public void flush() {
         flusher.flush();
     }
 
     /**
-     * Reads whole batches in place, from the one that holds an offset on. Any thread; no copy, no garbage.
+     * Reads whole batches in place, without copying or allocating. Thread-safe.
      *
-     * @param fromOffset that the first batch holds, or the next one after a gap
-     * @param maxBytes of all batches; one batch is read even if it is larger
-     * @param limitOffset above the last offset of the last batch
-     * @param into takes the lease, after it has given back the one that it held
-     * @return false when no batch is to be read; the slice holds no lease then
-     * @throws OffsetOutOfRangeException when the offset is below the log's start or above its end
-     * @throws StorageException when the disk cannot read or the log is damaged
+     * @param fromOffset an offset in the first batch; within a gap, reading starts at the next batch
+     * @param maxBytes the total size limit; the first batch is returned even if it is larger
+     * @param limitOffset the exclusive upper bound on the offsets returned
+     * @param into receives the lease, after releasing its previous one
+     * @return false if there is nothing to read, in which case the slice holds no lease
+     * @throws OffsetOutOfRangeException if the offset is below the log start or above the log end
+     * @throws StorageException if a read fails or the log is corrupt
      */
     public boolean read(long fromOffset, int maxBytes, long limitOffset, LogSlice into) {
         return reader.read(fromOffset, maxBytes, limitOffset, into);
     }
 
     /**
-     * Finds the first record whose timestamp is at or above the one given. Timestamps need not grow with offsets, so
-     * records behind it may be older. Any thread; looks into the time index, then at up to one index interval of
-     * batches, and more while their timestamps do not grow; the first look into a segment that was written by somebody
-     * else reads all its headers.
+     * Finds the first record whose timestamp is at or above the given one. Timestamps need not increase, so later
+     * records may be older. Thread-safe. Uses the time index, then scans one index interval, or more while timestamps
+     * do not increase. The first search in an imported segment reads all its batch headers.
      *
-     * @param timestamp milliseconds since the epoch of Unix
-     * @return its offset, the first one of its batch when the batch is compressed and the library of its codec is not
-     *     there; {@link #NO_OFFSET} when every record is older
-     * @throws StorageException when the disk cannot read or the log is damaged
+     * @param timestamp milliseconds since the Unix epoch
+     * @return its offset, the first one of its batch when the batch is compressed and the library of its codec is
+     *     missing; {@link #NO_OFFSET} when every record is older
+     * @throws StorageException if a read fails or the log is corrupt
      */
     public long offsetForTimestamp(long timestamp) {
         return reader.offsetForTimestamp(timestamp);
     }
 
     /**
-     * The greatest timestamp in the log's segments. Any thread; the cost is that of {@link #offsetForTimestamp}.
+     * Returns the largest timestamp in the log's segments. Thread-safe; the cost is that of {@link
+     * #offsetForTimestamp}.
      *
-     * @return milliseconds since the epoch of Unix, -1 when no record has a timestamp; a record below the log's start
-     *     counts as long as its segment is there
-     * @throws StorageException when the disk cannot read
+     * @return milliseconds since the Unix epoch, -1 when no record has a timestamp; a record below the log start counts
+     *     as long as its segment is there
+     * @throws StorageException if a read fails
      */
     public long maxTimestamp() {
         return reader.maxTimestamp();
     }
 
     /**
-     * Reads records as copies; a {@link #tail} with a handler copies nothing. Any thread.
+     * Reads records as copies; a {@link #tail} with a handler copies nothing. Thread-safe.
      *
-     * @param fromOffset that the first record has, or the next one after a gap
-     * @param recordsMax most records, 0 or more
+     * @param fromOffset the from offset that the first record has, or the next one after a gap
+     * @param recordsMax maximum number of records, 0 or more
      * @return records in the order of their offsets, empty at the end of the log
-     * @throws OffsetOutOfRangeException when the offset is below the log's start or above its end
-     * @throws StorageException when the disk cannot read or the log is damaged
+     * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
+     * @throws StorageException if a read fails or the log is corrupt
      */
     public List<LogRecord> read(long fromOffset, int recordsMax) {
         try (LogTail tail = tail(fromOffset)) {
@@ -520,11 +496,11 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Follows the log. Any thread.
+     * Follows the log. Thread-safe.
      *
-     * @param fromOffset first offset wanted, between the log's start and its end
+     * @param fromOffset first offset requested, between the log start and its end
      * @return a tail, to be closed by the caller
-     * @throws IllegalStateException when the log is closed
+     * @throws IllegalStateException if the log is closed
      */
     public LogTail tail(long fromOffset) {
         state.requireOpen();
@@ -532,49 +508,44 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Calls a handler for each batch that holds an offset of a range, in order. Any thread.
+     * Calls a handler for each batch that holds an offset of a range, in order. Thread-safe.
      *
-     * @param fromOffset first offset, between the log's start and its end
-     * @param toOffset end, exclusive; may be above the log's end
+     * @param fromOffset first offset, between the log start and its end
+     * @param toOffset end, exclusive; may be above the log end
      * @param handler called with a view that is valid during the call only
-     * @throws OffsetOutOfRangeException when {@code fromOffset} is below the log's start or above its end
-     * @throws StorageException when the disk cannot read or the log is damaged, also if the handler found that out
+     * @throws OffsetOutOfRangeException if {@code fromOffset} is below the log start or above its end
+     * @throws StorageException if a read fails or the log is corrupt, also if the handler found that out
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         reader.forEachBatch(fromOffset, toOffset, handler);
     }
 
-    /** {@return what the log holds of its idempotent producers; for the log's owner} */
+    /** Returns the idempotent producer state, for use by the owner thread. */
     public LogProducers producers() {
         return producers;
     }
 
     /**
-     * Does what need not be done by the appender: see {@link LogStore#maintain()}. For a log used alone, by one thread
-     * of the host; a log of a store is maintained by its store.
+     * Runs one maintenance cycle of a standalone log; see {@link LogStore#maintain()}. Call it from one thread. Has no
+     * effect on a log that was opened from a store.
      *
-     * @return the number of things done
+     * @return the number of work items completed
      */
     public int maintain() {
         final LogRunner alone = own;
         return alone == null ? 0 : alone.maintain();
     }
 
-    /**
-     * What the store's maintenance does with this log.
-     *
-     * @return its maintenance
-     */
     LogMaintenance maintenance() {
         return maintenance;
     }
 
     /**
-     * Forces everything, cuts unused tails, writes indexes and history, and gives mappings and files back; leases go
-     * on. Any thread. Waits for an append that is under way; those that come later are told that the log is closed. A
-     * second call does nothing.
+     * Flushes the log, trims preallocated space, writes the indexes and epoch history, and releases files and mappings.
+     * Existing leases remain valid. Waits for an append in progress; later appends are rejected. Thread-safe and
+     * idempotent.
      *
-     * @throws StorageException when not everything could be made durable; the log is closed nevertheless
+     * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
     @Override
     public void close() {
@@ -605,12 +576,7 @@ public final class Log implements AutoCloseable {
         }
     }
 
-    /**
-     * Lets go of files and mappings as the end of the process would: nothing is forced, cut or noted. Waits for an
-     * append that is under way.
-     *
-     * @throws IOException when a file cannot be closed
-     */
+    /** Releases files and mappings without writing anything, like a process crash. Waits for an append in progress. */
     void abandon() throws IOException {
         maintenance.abandon();
         state.signal().published();

@@ -7,38 +7,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Settings of one log. {@link #builder()} checks all of them together and names every problem at once.
+ * The configuration of one log. Validation reports all invalid settings together.
  *
- * @param segmentBytes greatest size of a segment file, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX};
- *     default 1 GiB; read when a segment is made. Small ones make retention finer and recovery shorter, large ones
- *     need fewer files.
- * @param indexIntervalBytes bytes of batches between two entries of the offset index, 1 or more; default 4 KiB; read
- *     at each append
- * @param indexBytes greatest size of an index file, {@value #INDEX_BYTES_MIN} or more; default 10 MiB; a full index
- *     rolls the segment
- * @param batchBytesMax greatest size of a batch, header included, at most {@code segmentBytes}; default 1 MiB; read
- *     at each append
- * @param extentBytes most bytes that are preallocated ahead of the writer at once, a multiple of
- *     {@value #EXTENT_BYTES_MIN}; default 8 MiB; the first extent of a segment is {@value #EXTENT_BYTES_MIN} bytes
- *     and each one after it doubles
- * @param timestampType whose time the records have; default {@link TimestampType#CREATE_TIME}; read at each append as
- *     leader: with {@link TimestampType#APPEND_TIME} the log stamps the batch with its own clock and sums it again
- * @param timestampDifferenceMax how far the greatest timestamp of a batch may lie from the clock of the log, before or
- *     behind it, 0 or more; default {@link #FOREVER}; read at each append as leader: a batch beyond it gets the time of
- *     its append, as with {@link TimestampType#APPEND_TIME}, and so does one without timestamps. For logs that are
- *     searched by time while not every client's clock is right; retention does not need it.
- * @param segmentAge after how long a segment with records is not appended to any more, 1 ms or more; default 168 h;
- *     read by maintenance. Only whole segments are deleted, so this makes retention by age finer in logs that are slow.
- * @param retentionAge how long records are kept after this node stored them, 0 or more; default 168 h; {@link #FOREVER}
- *     keeps them; read by maintenance. Timestamps of records do not count, because they come from clients, nor does the
- *     time for which the machine was off, because only the wall clock knows it.
- * @param retentionBytes how many bytes are kept at least when there are more, 0 or more; default {@link #UNLIMITED};
- *     read by maintenance
- * @param durability how batches are written; default {@link LogDurability#PAGE_CACHE}; read when the log is opened
- * @param flushRecords after how many records maintenance forces the log, 1 or more; default {@link #UNLIMITED}: the
- *     page cache decides; read by maintenance
- * @param flushInterval after how long maintenance forces what was appended, 1 ms or more; default {@link #FOREVER}:
- *     the page cache decides; read by maintenance
+ * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
+ *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files.
+ * @param indexIntervalBytes bytes between offset index entries, 1 or more; default 4 KiB
+ * @param indexBytes maximum index file size, {@value #INDEX_BYTES_MIN} or more; default 10 MiB; a full index rolls the
+ *     segment
+ * @param batchBytesMax maximum batch size including the header, at most {@code segmentBytes}; default 1 MiB
+ * @param extentBytes maximum bytes preallocated at once, a multiple of {@value #EXTENT_BYTES_MIN}; default 8 MiB. A
+ *     segment's extents start at {@value #EXTENT_BYTES_MIN} bytes and double.
+ * @param timestampType the source of timestamps in leader appends; default {@link TimestampType#CREATE_TIME}. With
+ *     {@link TimestampType#APPEND_TIME} the log stamps each batch and recomputes its checksum.
+ * @param timestampDifferenceMax maximum difference, in either direction, between a batch's largest timestamp and the
+ *     leader's clock, 0 or more; default {@link #FOREVER}. A batch outside the limit, or without timestamps, gets the
+ *     append time. This protects searches by time from wrong client clocks; retention does not need it.
+ * @param segmentAge age at which maintenance rolls a non-empty segment, 1 ms or more; default 168 h. Only whole
+ *     segments are deleted, so a lower value makes retention finer in low-volume logs.
+ * @param retentionAge how long records are kept after this node stored them, 0 or more, or {@link #FOREVER}; default
+ *     168 h. Record timestamps are ignored, and so is the time during which the machine was off.
+ * @param retentionBytes size down to which maintenance may delete old segments, 0 or more; default {@link #UNLIMITED}
+ * @param durability how batches are written; default {@link LogDurability#PAGE_CACHE}
+ * @param flushRecords number of records after which maintenance flushes, 1 or more; default {@link #UNLIMITED}, which
+ *     leaves it to the operating system
+ * @param flushInterval time after which maintenance flushes appended data, 1 ms or more; default {@link #FOREVER},
+ *     which leaves it to the operating system
  */
 public record LogConfig(
         int segmentBytes,
@@ -54,38 +47,25 @@ public record LogConfig(
         LogDurability durability,
         long flushRecords,
         Duration flushInterval) {
-    /** Stands for a time that never comes. */
+    /** An unlimited duration. */
     public static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
-    /** Stands for no limit. */
+    /** An unlimited size or count. */
     public static final long UNLIMITED = Long.MAX_VALUE;
-    /** Least size of a segment file. */
+    /** Minimum size of a segment file. */
     public static final int SEGMENT_BYTES_MIN = 1024;
-    /** Greatest size of a segment file: positions are 32-bit, and a whole number of pages must fit. */
+    /** Maximum size of a segment file: positions are 32-bit, and a whole number of pages must fit. */
     public static final int SEGMENT_BYTES_MAX = Integer.MAX_VALUE - 0xffff;
-    /** Least size of an index file: two entries of the time index, the last of which is kept for the roll. */
+    /** Minimum size of an index file: two entries of the time index, the last of which is kept for the roll. */
     public static final int INDEX_BYTES_MIN = 24;
     /** Size of the first extent of a segment. */
     public static final int EXTENT_BYTES_MIN = 64 * 1024;
-    /** Greatest extent. */
+    /** Maximum extent. */
     public static final int EXTENT_BYTES_MAX = 1 << 30;
 
     /**
      * Checks all settings.
      *
-     * @param segmentBytes see the record
-     * @param indexIntervalBytes see the record
-     * @param indexBytes see the record
-     * @param batchBytesMax see the record
-     * @param extentBytes see the record
-     * @param timestampType see the record
-     * @param timestampDifferenceMax see the record
-     * @param segmentAge see the record
-     * @param retentionAge see the record
-     * @param retentionBytes see the record
-     * @param durability see the record
-     * @param flushRecords see the record
-     * @param flushInterval see the record
-     * @throws IllegalArgumentException when any is out of its range; the message names all of them
+     * @throws IllegalArgumentException if any is out of its range; the message names all of them
      */
     public LogConfig {
         final List<String> problems = new ArrayList<>();
@@ -104,7 +84,7 @@ public record LogConfig(
             problems.add("batchBytesMax=" + batchBytesMax + " is more than segmentBytes=" + segmentBytes);
         }
         if (extentBytes % EXTENT_BYTES_MIN != 0) {
-            problems.add("extentBytes=" + extentBytes + " is no multiple of " + EXTENT_BYTES_MIN);
+            problems.add("extentBytes=" + extentBytes + " is not a multiple of " + EXTENT_BYTES_MIN);
         }
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
@@ -123,26 +103,17 @@ public record LogConfig(
         }
     }
 
-    /**
-     * What is to be kept.
-     *
-     * @return the rules of retention
-     */
     RetentionRules retention() {
         return new RetentionRules(retentionAge.toMillis(), retentionBytes);
     }
 
-    /**
-     * The defaults.
-     *
-     * @return a configuration
-     */
+    /** Returns the defaults. */
     public static LogConfig defaults() {
         return builder().build();
     }
 
     /**
-     * A builder that holds the defaults.
+     * Returns a builder that holds the defaults.
      *
      * @return a new builder
      */
@@ -150,7 +121,7 @@ public record LogConfig(
         return new Builder();
     }
 
-    /** Collects settings; not thread-safe. */
+    /** A configuration builder; not thread-safe. */
     public static final class Builder {
         private int segmentBytes = 1 << 30;
         private int indexIntervalBytes = 4096;
@@ -169,7 +140,7 @@ public record LogConfig(
         private Builder() {}
 
         /**
-         * Greatest size of a segment file.
+         * Sets the maximum size of a segment file.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -180,7 +151,7 @@ public record LogConfig(
         }
 
         /**
-         * Bytes of batches between two index entries.
+         * Sets the bytes of batches between two index entries.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -191,7 +162,7 @@ public record LogConfig(
         }
 
         /**
-         * Greatest size of an index file.
+         * Sets the maximum size of an index file.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -202,7 +173,7 @@ public record LogConfig(
         }
 
         /**
-         * Greatest size of a batch.
+         * Sets the maximum size of a batch.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -213,7 +184,7 @@ public record LogConfig(
         }
 
         /**
-         * Most bytes preallocated at once.
+         * Sets the maximum number of bytes preallocated at once.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -224,7 +195,7 @@ public record LogConfig(
         }
 
         /**
-         * Whose time the records have.
+         * Sets the timestamp type.
          *
          * @param type see {@link LogConfig}
          * @return this
@@ -235,7 +206,7 @@ public record LogConfig(
         }
 
         /**
-         * How far timestamps may lie from the clock.
+         * Sets the maximum difference between batch timestamps and the clock.
          *
          * @param difference see {@link LogConfig}
          * @return this
@@ -246,7 +217,7 @@ public record LogConfig(
         }
 
         /**
-         * After how long a segment is not appended to any more.
+         * Sets the time after which a segment is not appended to any more.
          *
          * @param age see {@link LogConfig}
          * @return this
@@ -257,7 +228,7 @@ public record LogConfig(
         }
 
         /**
-         * How long records are kept.
+         * Sets how long records are kept.
          *
          * @param age see {@link LogConfig}
          * @return this
@@ -268,7 +239,7 @@ public record LogConfig(
         }
 
         /**
-         * How many bytes are kept at least.
+         * Sets how many bytes are kept at least.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -279,7 +250,7 @@ public record LogConfig(
         }
 
         /**
-         * How batches are written.
+         * Sets how batches are written.
          *
          * @param value see {@link LogConfig}
          * @return this
@@ -290,7 +261,7 @@ public record LogConfig(
         }
 
         /**
-         * After how many records the log is forced.
+         * Sets the number of records after which the log is flushed.
          *
          * @param count see {@link LogConfig}
          * @return this
@@ -301,7 +272,7 @@ public record LogConfig(
         }
 
         /**
-         * After how long what was appended is forced.
+         * Sets the time after which appended data is flushed.
          *
          * @param interval see {@link LogConfig}
          * @return this
@@ -312,10 +283,10 @@ public record LogConfig(
         }
 
         /**
-         * Checks everything.
+         * Validates the settings and builds the configuration.
          *
          * @return the configuration
-         * @throws IllegalArgumentException when any setting is out of its range; the message names all of them
+         * @throws IllegalArgumentException if any setting is out of its range; the message names all of them
          */
         public LogConfig build() {
             return new LogConfig(

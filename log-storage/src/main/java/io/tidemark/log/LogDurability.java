@@ -1,16 +1,16 @@
 package io.tidemark.log;
 
-/** How batches reach the disk. Both ways keep everything when the process dies. */
+/** The way batches are written to disk. Neither mode loses data in a process crash. */
 public enum LogDurability {
     /**
-     * Batches are stored into mapped memory, for some tens of nanoseconds each. A power failure loses what was not
-     * forced: by {@link Log#flush}, by the settings of {@link LogConfig}, or by the system in its own time.
+     * Batches are copied to mapped memory, in tens of nanoseconds each. A power failure loses data not yet flushed by
+     * {@link Log#flush}, the {@link LogConfig} flush settings or the operating system.
      */
     PAGE_CACHE,
     /**
-     * For logs that are forced after each batch or few batches: batches are gathered and written by one call into
-     * blocks that are on the disk already, because a force after that costs half of what it costs after stores into
-     * mapped memory. Who appends asks for the force, by {@link Log#flush(long)}, before promising anything.
+     * For logs that are flushed every few batches. Batches are buffered and written with one call into preallocated
+     * blocks, which halves the cost of the fsync. The caller must call {@link Log#flush(long)} before acknowledging
+     * them.
      */
     FSYNCED
 }

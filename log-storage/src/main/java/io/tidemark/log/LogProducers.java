@@ -11,26 +11,19 @@ import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
 /**
- * What a log holds of its idempotent producers, without reading all of it at each start: somebody keeps a table of
- * them, and leaves its content here when a segment begins and before the log is closed. The next start reads the newest
- * snapshot that the log proves, and the batches behind it.
+ * Saves and restores the state of a log's idempotent producers. The caller maintains the producer table and schedules a
+ * snapshot at each segment roll and before closing. A restart reads only the newest snapshot that matches the log, and
+ * the batches after it.
  *
- * <p>A snapshot is a hint. One that is missing, damaged, of another branch of the log, or written by Kafka costs the
- * reading of more batches and nothing else.
+ * <p>A snapshot that is missing, corrupt, from a divergent log or written by Kafka only causes more batches to be read.
  *
- * <p><b>Threading.</b> The log's owner, or who opened it before there is one.
+ * <p><b>Threading.</b> For the owner thread, or the opening thread before there is an owner.
  */
 public final class LogProducers {
     private final LogState state;
     private final LogReader reader;
     private final SnapshotFiles files;
 
-    /**
-     * The producers of a log.
-     *
-     * @param state of the log
-     * @param reader of the log
-     */
     LogProducers(LogState state, LogReader reader) {
         this.state = state;
         this.reader = reader;
@@ -38,11 +31,10 @@ public final class LogProducers {
     }
 
     /**
-     * Tells of the batches of all producers: those that a snapshot remembers, then each one behind it.
+     * Replays the producer batches in the snapshot, then those after it. Control batches are skipped.
      *
-     * @param handler is told; control batches are left out
-     * @return the offset from which on batches were read
-     * @throws StorageException when the disk cannot read or the log is damaged
+     * @return the offset from which the log was read
+     * @throws StorageException if a read fails or the log is corrupt
      */
     public long replay(ProducerHandler handler) {
         final long from = replaySnapshot(handler);
@@ -62,7 +54,7 @@ public final class LogProducers {
 
     private long replaySnapshot(ProducerHandler handler) {
         final long start = state.view().startOffset();
-        // Nobody truncates or deletes while the files are looked at.
+        // The lock excludes truncation and deletion while the files are read.
         synchronized (state.flushLock()) {
             final long end = state.view().endOffset();
             files.forgetAbove(end);
@@ -84,7 +76,7 @@ public final class LogProducers {
         return isProven[0];
     }
 
-    /** The batch that ends with an offset; there is none behind a gap and at the log's start. */
+    /** The batch that ends with an offset; there is none after a gap and at the log start. */
     private void forBatchBefore(long offset, Consumer<RecordBatch> handler) {
         reader.forEachBatch(offset - 1, offset, batch -> {
             if (batch.nextOffset() == offset) {
@@ -98,9 +90,9 @@ public final class LogProducers {
     }
 
     /**
-     * Whether a snapshot is wanted of what lies before a batch: the batch begins a segment.
+     * Returns whether a snapshot is due before a batch, because that batch starts a segment.
      *
-     * @param baseOffset of a batch that was just appended
+     * @param baseOffset the base offset of a batch that was just appended
      * @return false for the first batch of the log
      */
     public boolean isWantedAt(long baseOffset) {
@@ -109,17 +101,17 @@ public final class LogProducers {
     }
 
     /**
-     * Leaves a snapshot, which maintenance or closing the log writes. One that was left before and is not written yet
-     * is given up. Nothing happens when the newest snapshot is of this offset.
+     * Schedules a snapshot to be written by maintenance or on close, replacing any pending one. Has no effect if the
+     * newest snapshot is at this offset.
      *
-     * @param offset up to which the table has been told of all batches, at most the end of the log
-     * @param table tells the handler that it is given of each batch that it remembers, those of one producer in their
-     *     order
+     * @param offset the exclusive end of the batches that the table covers, at most the log end offset
+     * @param table passes each retained batch to the given handler, in order for each producer
      */
     public void scheduleSnapshot(long offset, Consumer<ProducerHandler> table) {
         final LogView view = state.view();
         if (offset <= view.startOffset() || offset > view.endOffset() || offset == state.snapshotOffset()) {
-            // At the log's start nothing could prove it; and what is only gathered yet cannot be read.
+            // A snapshot is verified by the preceding batch, which is absent at the log start and unreadable while
+            // buffered.
             return;
         }
         forBatchBefore(offset, batch -> {
@@ -141,18 +133,13 @@ public final class LogProducers {
         scheduleSnapshot(offset, table);
     }
 
-    /**
-     * Writes the snapshot that was left, if there is one. The maintenance thread, or who closes the log.
-     *
-     * @return the number of things done
-     * @throws IOException when it cannot be written
-     */
+    /** Writes the pending snapshot, if any. Called by maintenance and on close. */
     int write() throws IOException {
         if (!state.hasPendingSnapshot()) {
             return 0;
         }
         synchronized (state.flushLock()) {
-            // Taken under the lock: a truncation takes away what it makes wrong.
+            // Taken under the lock, because a truncation discards the pending snapshot.
             final ProducerSnapshot snapshot = state.takePendingSnapshot();
             if (snapshot == null) {
                 return 0;

@@ -4,17 +4,16 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A record that was copied out of a log. Immutable as long as nobody changes its arrays; any thread. */
+/** A copy of a record. Immutable and thread-safe provided that its arrays are not modified. */
 public final class LogRecord {
-    /** A header. Immutable as long as nobody changes its array; any thread. */
+    /** A record header. Immutable and thread-safe provided that its array is not modified. */
     public static final class Header {
         private final String key;
         private final byte @Nullable [] value;
 
         /**
-         * A header.
+         * Creates an instance.
          *
-         * @param key may be empty, and that of other headers too
          * @param value null when it has none
          */
         Header(String key, byte @Nullable [] value) {
@@ -22,17 +21,13 @@ public final class LogRecord {
             this.value = value;
         }
 
-        /**
-         * The name of the header.
-         *
-         * @return a text, empty at least
-         */
+        /** Returns the key, which may be empty. */
         public String key() {
             return key;
         }
 
         /**
-         * The value.
+         * Returns the value.
          *
          * @return the header's own array, null when it has no value
          */
@@ -53,13 +48,10 @@ public final class LogRecord {
     private final List<Header> headers;
 
     /**
-     * A record.
+     * Creates an instance.
      *
-     * @param offset of the record
-     * @param timestampMs milliseconds since the epoch
      * @param key null when it has none
      * @param value null when it has none
-     * @param headers in their order
      */
     LogRecord(long offset, long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
         this.offset = offset;
@@ -69,17 +61,13 @@ public final class LogRecord {
         this.headers = headers;
     }
 
-    /**
-     * Where the record stands.
-     *
-     * @return an offset
-     */
+    /** Returns the offset. */
     public long offset() {
         return offset;
     }
 
     /**
-     * When it was made.
+     * Returns the timestamp.
      *
      * @return milliseconds since the epoch
      */
@@ -88,7 +76,7 @@ public final class LogRecord {
     }
 
     /**
-     * The key.
+     * Returns the key.
      *
      * @return the record's own array, empty when it has no key
      */
@@ -96,26 +84,18 @@ public final class LogRecord {
         return Optional.ofNullable(key);
     }
 
-    /**
-     * The value.
-     *
-     * @return the record's own array, without a byte when the record has no value; see {@link #hasValue()}
-     */
+    /** Returns the value without copying it, or an empty array for a tombstone; see {@link #hasValue()}. */
     public byte[] value() {
         return value == null ? new byte[0] : value;
     }
 
-    /**
-     * Whether there is a value: a record with a key and no value says that the key was deleted.
-     *
-     * @return false for such a record
-     */
+    /** Returns false for a tombstone, which marks its key as deleted. */
     public boolean hasValue() {
         return value != null;
     }
 
     /**
-     * The headers.
+     * Returns the headers.
      *
      * @return an immutable list, in the order in which they were added; keys may repeat
      */

@@ -8,10 +8,10 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease on consecutive whole batches of a log, in place. The bytes stay readable and unchanged until the lease is
- * closed, even if the log is truncated, deleted or closed meanwhile. Give leases back before the same JVM opens the
- * folder again: a new store does not know of them. One object is used again and again by {@link Log#read}; a new read
- * closes the lease held before. Not thread-safe.
+ * A lease on consecutive whole batches in a log's mapped memory. The bytes remain readable and unchanged until the
+ * lease is closed, even if the log is truncated, deleted or closed. Close all leases before reopening the directory in
+ * the same JVM, because a new store does not track them. Reusable: each {@link Log#read} closes the previous lease. Not
+ * thread-safe.
  */
 public final class LogSlice implements AutoCloseable {
     private @Nullable MappedFile mapping;
@@ -25,18 +25,10 @@ public final class LogSlice implements AutoCloseable {
     private @Nullable ByteBuffer view;
     private @Nullable MappedFile viewOf;
 
-    /** A slice without a lease. */
+    /** Creates a slice without a lease. */
     public LogSlice() {}
 
-    /**
-     * Takes over a reference of a mapping which the caller has taken, and gives back the one held before.
-     *
-     * @param held the mapping
-     * @param atIndex where the first batch begins
-     * @param bytes length of all batches
-     * @param firstOffset of the first batch
-     * @param endOffset after the last batch
-     */
+    /** Takes over the caller's reference to a mapping and releases the previous one. */
     void take(MappedFile held, int atIndex, int bytes, long firstOffset, long endOffset) {
         close();
         mapping = held;
@@ -46,30 +38,20 @@ public final class LogSlice implements AutoCloseable {
         nextOffset = endOffset;
     }
 
-    /**
-     * Remembers what the last read came from.
-     *
-     * @param segment that holds the batches; an index in {@link #buffer()} is a position in its file
-     */
     void rememberSource(Segment segment) {
         source = segment;
     }
 
     /**
-     * The position after the last read, when the next read continues it.
+     * Returns the position after the last read, when the next read continues it.
      *
-     * @param segment what the next read comes from
-     * @param fromOffset where it begins
      * @return a position, -1 when it does not continue the last read
      */
     int positionAfter(Segment segment, long fromOffset) {
         return segment == source && fromOffset == nextOffset ? index + length : -1;
     }
 
-    /**
-     * Gives the lease back, but remembers what it was on. Nothing may be read until {@link #resume()} has taken it
-     * again. Nothing happens when none is held.
-     */
+    /** Releases the lease, if any, but keeps its position. Nothing may be read until {@link #resume()}. */
     void rest() {
         final MappedFile held = mapping;
         if (held != null) {
@@ -80,10 +62,7 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /**
-     * Takes the lease again that {@link #rest()} gave back. As long as anybody has held the mapping since, its bytes
-     * have not changed.
-     *
-     * @return false when the mapping is gone; the slice holds no lease then and has to be read anew
+     * Reacquires the lease released by {@link #rest()}. Returns false if the file was unmapped and must be read again.
      */
     boolean resume() {
         final MappedFile before = rested;
@@ -101,11 +80,11 @@ public final class LogSlice implements AutoCloseable {
         final StorageException unsupported = segment == null ? null : segment.unsupportedAt(at);
         return unsupported != null
                 ? unsupported
-                : LogState.damaged("file=" + (segment == null ? "none" : segment.path()) + ", position=" + at, cause);
+                : LogState.corrupt("file=" + (segment == null ? "none" : segment.path()) + ", position=" + at, cause);
     }
 
     /**
-     * Whether a lease is held.
+     * Returns whether a lease is held.
      *
      * @return false before the first successful read and after {@link #close()}
      */
@@ -122,26 +101,23 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /**
-     * The buffer that holds the batches. It may be larger than the slice: bytes outside of it must not be touched.
+     * Returns the buffer that holds the batches. It may be larger than the slice: bytes outside of it must not be
+     * touched.
      *
      * @return a mapped buffer, never to be written, never to be touched after {@link #close()}
-     * @throws IllegalStateException when no lease is held
+     * @throws IllegalStateException if no lease is held
      */
     public DirectBuffer buffer() {
         return held().buffer();
     }
 
-    /**
-     * Where the first batch begins in the buffer.
-     *
-     * @return an index
-     */
+    /** Returns where the first batch begins in the buffer. */
     public int index() {
         return index;
     }
 
     /**
-     * The length of all batches together.
+     * Returns the length of all batches together.
      *
      * @return bytes, 0 when no lease is held
      */
@@ -149,30 +125,22 @@ public final class LogSlice implements AutoCloseable {
         return length;
     }
 
-    /**
-     * The first offset of the first batch, which may be smaller than the one asked for.
-     *
-     * @return an offset
-     */
+    /** Returns the first offset of the first batch, which may be smaller than the one requested. */
     public long baseOffset() {
         return baseOffset;
     }
 
-    /**
-     * The offset after the last batch: what to read next.
-     *
-     * @return an offset
-     */
+    /** Returns the offset after the last batch: what to read next. */
     public long nextOffset() {
         return nextOffset;
     }
 
     /**
-     * The same bytes for writing to a channel.
+     * Returns the same bytes for writing to a channel.
      *
      * @return a read-only view whose position and limit are the slice's; the same object is returned as long as slices
      *     of the same mapping follow each other, so a write must be over before the next read into this slice
-     * @throws IllegalStateException when no lease is held
+     * @throws IllegalStateException if no lease is held
      */
     public ByteBuffer byteBuffer() {
         final MappedFile held = held();
@@ -187,10 +155,10 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /**
-     * Moves the lease to another slice, which gives its own back; this one holds none afterwards.
+     * Transfers the lease to another slice, which first releases its own.
      *
-     * @param other that takes the lease
-     * @throws IllegalStateException when no lease is held
+     * @param other the slice that receives the lease
+     * @throws IllegalStateException if no lease is held
      */
     public void transferTo(LogSlice other) {
         if (other == this) {
@@ -201,7 +169,7 @@ public final class LogSlice implements AutoCloseable {
         forget();
     }
 
-    /** Gives the lease back; nothing happens when none is held. */
+    /** Releases the lease, if one is held. */
     @Override
     public void close() {
         final MappedFile held = mapping;
@@ -217,7 +185,7 @@ public final class LogSlice implements AutoCloseable {
         }
     }
 
-    /** Shows nothing any more, but keeps the position for the next read: index + length stays what it was. */
+    /** Empties the slice but preserves index + length for the next read. */
     private void forget() {
         index += length;
         length = 0;

@@ -46,13 +46,13 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 /**
- * One data folder with many logs, locked against a second process and a second store in this JVM.
+ * A data directory that holds many logs, locked against other processes and other stores in this JVM.
  *
- * <p><b>Threading.</b> Any thread, except {@link #maintain()}, which belongs to one maintenance thread at a time. Logs
- * may be opened and closed by several threads at once, each log by one.
+ * <p><b>Threading.</b> Thread-safe, but only one thread at a time may call {@link #maintain()}. Different logs may be
+ * opened and closed concurrently.
  *
- * <p><b>Errors.</b> A log that fails does not disturb the others; after a failure there is no clean-stop marker, so
- * that the next start recovers.
+ * <p><b>Errors.</b> A failed log does not affect the others. It prevents the clean shutdown marker from being written,
+ * so the next start runs recovery.
  */
 public final class LogStore implements AutoCloseable {
     static {
@@ -62,11 +62,11 @@ public final class LogStore implements AutoCloseable {
     private final Path directory;
     private final FileSystem fileSystem;
     private final Closeable lock;
-    private final DeferredFileCleanup dying = new DeferredFileCleanup();
+    private final DeferredFileCleanup cleanup = new DeferredFileCleanup();
     private final LogDirectories directories;
-    private final StoreMetadata ledger;
+    private final StoreMetadata storeMetadata;
     private final StoreLife life;
-    private final LogLoader opening;
+    private final LogLoader loader;
     private final DiskReserve reserve;
     private final StoreMaintenance maintenance;
     private final LogRemoval removal;
@@ -75,7 +75,7 @@ public final class LogStore implements AutoCloseable {
     private final StoreOwner owner;
     private final OpenLogs logs = new OpenLogs();
     private final Set<TopicPartition> busy = ConcurrentHashMap.newKeySet();
-    /** Held for a cycle of maintenance, which closing waits for: it would go on in a folder that is not ours. */
+    /** Held during a maintenance cycle, so that close cannot unlock the directory while one is running. */
     private final Object maintenanceLock = new Object();
 
     private volatile boolean closed;
@@ -94,33 +94,33 @@ public final class LogStore implements AutoCloseable {
         final MappingCache cache = new MappingCache(config.mappingsMax(), config.indexMemoryBytes());
         this.directories = new LogDirectories(fileSystem, directory);
         this.reserve = new DiskReserve(fileSystem, directory, config.reserveOn(fileSystem, directory));
-        this.ledger = new StoreMetadata(
+        this.storeMetadata = new StoreMetadata(
                 fileSystem, directory, config.checkpointInterval().toNanos(), epochClock, nanoClock);
-        this.clock = ledger.clock();
-        this.life = new StoreLife(fileSystem, ledger, directory, this::requireOpen);
+        this.clock = storeMetadata.clock();
+        this.life = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config.writersMax());
-        this.owner = new StoreOwner(logs, ledger, writers);
-        final StoreContext context = new StoreContext(owner, dying, reserve, clock);
-        this.opening = new LogLoader(fileSystem, directories, ledger, cache, context);
-        this.removal = new LogRemoval(directories, ledger, dying, nanoClock);
+        this.owner = new StoreOwner(logs, storeMetadata, writers);
+        final StoreContext context = new StoreContext(owner, cleanup, reserve, clock);
+        this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
+        this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
         this.maintenance = new StoreMaintenance(
                 context,
                 writers,
-                new StoreRetention(ledger.offsets(), config, clock.nowMs()),
-                ledger,
+                new StoreRetention(storeMetadata.offsets(), config, clock.nowMs()),
+                storeMetadata,
                 removal,
                 scrubber);
     }
 
     /**
-     * Opens a data folder on the machine's file system, or makes it.
+     * Opens or creates a data directory on the local file system.
      *
-     * @param dir the folder; there is no default
+     * @param dir the directory; there is no default
      * @param config settings
      * @return the store
-     * @throws StorageException when the folder is in use, cannot be written or is damaged
-     * @throws IllegalStateException when the JVM lacks the flag that Agrona needs
+     * @throws StorageException if the directory is in use, cannot be written or is corrupt
+     * @throws IllegalStateException if the JVM lacks the flag that Agrona needs
      */
     public static LogStore open(Path dir, LogStoreConfig config) {
         JvmFlags.require();
@@ -128,16 +128,16 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Opens a data folder, or makes it.
+     * Opens or creates a data directory on the given file system.
      *
-     * @param dir the folder
+     * @param dir the directory
      * @param config settings
-     * @param fileSystem that holds it
+     * @param fileSystem the file system that holds it
      * @param epochClock wall clock; may be wrong, or jump
-     * @param nanoClock monotonic clock; what ages are measured by
+     * @param nanoClock monotonic clock; measures ages
      * @return the store
-     * @throws StorageException when the folder is in use, cannot be written or is damaged
-     * @throws IllegalStateException when the JVM lacks the flag that Agrona needs
+     * @throws StorageException if the directory is in use, cannot be written or is corrupt
+     * @throws IllegalStateException if the JVM lacks the flag that Agrona needs
      */
     public static LogStore open(
             Path dir, LogStoreConfig config, FileSystem fileSystem, EpochClock epochClock, NanoClock nanoClock) {
@@ -145,7 +145,7 @@ public final class LogStore implements AutoCloseable {
         final Closeable lock = StoreLock.take(fileSystem, dir);
         try {
             final LogStore store = new LogStore(dir, config, fileSystem, epochClock, nanoClock, lock);
-            store.removal.findLeft();
+            store.removal.cleanUpAtStartup();
             return store;
         } catch (final IOException | StorageException e) {
             throw StoreLock.giveBack(lock, dir, e);
@@ -156,12 +156,12 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Opens a data folder without ever changing it: what is asked to be done is taken for done. For looking at what
-     * {@link #recoverAll} would do. The folder is locked as usual.
+     * Opens a data directory with all writes discarded, to preview {@link #recoverAll}. The directory is locked as
+     * usual.
      *
-     * @param dir the folder, which exists
+     * @param dir the directory, which exists
      * @return the store, to be ended by {@link #abandon}
-     * @throws StorageException when the folder is in use, missing or damaged
+     * @throws StorageException if the directory is in use, missing or corrupt
      */
     public static LogStore openDryRun(Path dir) {
         JvmFlags.require();
@@ -175,7 +175,7 @@ public final class LogStore implements AutoCloseable {
 
     private void requireOpen() {
         if (closed) {
-            throw new IllegalStateException("store is closed: folder=" + directory + "; open it again");
+            throw new IllegalStateException("store is closed: directory=" + directory + "; open it again");
         }
     }
 
@@ -190,40 +190,36 @@ public final class LogStore implements AutoCloseable {
     /** Returns a new topic id for a log that has none; records that are already there become part of that topic. */
     UUID assignTopicId(TopicPartition tp) {
         try {
-            return opening.assignTopicId(tp, newId());
+            return loader.assignTopicId(tp, newId());
         } catch (final IOException e) {
             throw failed("topic id cannot be written: log=" + tp, e);
         }
     }
 
-    /**
-     * What a broker keeps in the folder about itself.
-     *
-     * @return who it is, and its lives
-     */
+    /** Returns the broker's persisted identity and incarnations. */
     public StoreLife life() {
         return life;
     }
 
     /**
-     * Whether the run before this one ended cleanly.
+     * Returns whether the run before this one ended cleanly.
      *
-     * @return false for a new folder
+     * @return false for a new directory
      */
     public boolean wasCleanlyStopped() {
-        return ledger.wasCleanlyStopped();
+        return storeMetadata.wasCleanlyStopped();
     }
 
     /**
-     * Opens a log, or makes it. Whatever was appended may be deleted when the rules of its configuration say so.
+     * Opens or creates a log in which all records are subject to retention.
      *
-     * @param tp names the log
-     * @param topicId of its topic
+     * @param tp the partition
+     * @param topicId the topic id
      * @param config settings
-     * @return the log; {@link #closeLog} or its own {@code close} ends it
-     * @throws IllegalStateException when it is open
-     * @throws CorruptLogException when there is damage below its recovery point
-     * @throws StorageException when the disk fails
+     * @return the log; {@link #closeLog} or its own {@code close} closes it
+     * @throws IllegalStateException if it is open
+     * @throws CorruptLogException if there is corruption below its recovery point
+     * @throws StorageException if an I/O error occurs
      * @see #openLog(TopicPartition, UUID, LogConfig, LongSupplier)
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config) {
@@ -231,32 +227,23 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Opens a log, or makes it. A folder of the same name that belongs to another topic id is renamed to end with
-     * {@code -stray} and left alone.
+     * Opens or creates a log. A directory with the same name but another topic id is kept and renamed with the suffix
+     * {@code -stray}.
      *
-     * @param tp names the log
-     * @param topicId of its topic
+     * @param tp the partition
+     * @param topicId the topic id
      * @param config settings
-     * @param retentionLimit what lies at or above it may not be deleted: the high watermark of a replicated log; called
-     *     by any thread; negative when nothing may be deleted
-     * @return the log; {@link #closeLog} or its own {@code close} ends it
-     * @throws IllegalStateException when it is open
-     * @throws CorruptLogException when there is damage below its recovery point
-     * @throws StorageException when the disk fails
+     * @param retentionLimit records at or above this offset must not be deleted: the high watermark of a replicated
+     *     log; called by any thread; negative when nothing may be deleted
+     * @return the log; {@link #closeLog} or its own {@code close} closes it
+     * @throws IllegalStateException if it is open
+     * @throws CorruptLogException if there is corruption below its recovery point
+     * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
         return openLog(tp, topicId, config, new LogUse(retentionLimit, false));
     }
 
-    /**
-     * Opens a log, or makes it.
-     *
-     * @param tp names the log
-     * @param topicId of its topic
-     * @param config settings
-     * @param use how it will be used
-     * @return the log
-     */
     Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use) {
         requireOpen();
         if (!busy.add(tp)) {
@@ -266,9 +253,9 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            final Log log = opening.open(tp, topicId, config, use);
+            final Log log = loader.open(tp, topicId, config, use);
             logs.add(log);
-            ledger.logOpened(log);
+            storeMetadata.logOpened(log);
             return log;
         } catch (final IOException e) {
             throw failed("log cannot be opened: log=" + tp, e);
@@ -278,25 +265,25 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Recovers all logs that were not cleanly closed and are not open, several at a time, so that opening them later
-     * costs no time, and looks at those that have lost files since they were closed. Waits until all are done.
+     * Recovers, in parallel, all unopened logs that were not closed cleanly or have lost files since, so that they open
+     * quickly later. Blocks until all are done.
      *
      * @param config settings of the logs
      * @param executor runs a task for each log; as many logs are recovered at once as it has threads
-     * @param listener is told about each log
+     * @param listener is notified of each log
      * @return the number of logs that could not be recovered, and were left as they were
-     * @throws StorageException when the folder cannot be listed
+     * @throws StorageException if the directory cannot be listed
      */
     public int recoverAll(LogConfig config, Executor executor, RecoveryListener listener) {
         requireOpen();
         final List<TopicPartition> unclean = new ArrayList<>(existing());
-        unclean.removeIf(partition -> logs.get(partition) != null || !ledger.needsRecovery(partition));
+        unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
         return new StoreRecovery(this, config, listener, unclean.size()).run(unclean, executor);
     }
 
     /**
-     * Sets who is told that a log has something to do for its owner, see {@link Log#doOwnerWork()}. Without it the next
-     * append does it.
+     * Sets the listener notified when a log needs {@link Log#doOwnerWork()}. Without one, the next append does that
+     * work.
      *
      * @param listener called by the maintenance thread; may hand the log to its owner, and must not wait for it
      */
@@ -305,18 +292,18 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Sets who decides about a log in which {@link #maintain()} finds damaged bytes. Without it the log fails, so that
-     * nobody can overlook it; whoever opens it again may go on.
+     * Sets the listener that decides whether a log fails when {@link #maintain()} finds corruption. By default it
+     * fails, and can be used again after reopening.
      *
-     * @param listener is given the log and what is damaged, and returns whether the log is to fail; called by the
-     *     maintenance thread, maybe again in each scrub interval; must not wait for anything, nor use the log
+     * @param listener returns true to fail the log; called by the maintenance thread, possibly once per scrub interval;
+     *     must not block or use the log
      */
     public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
         owner.onDamage(listener);
     }
 
     /**
-     * Whether the disk has so little free space that appends which need more are refused.
+     * Returns whether the disk has so little free space that appends which need more are rejected.
      *
      * @return true until enough was freed
      */
@@ -325,7 +312,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * The size of all open logs.
+     * Returns the size of all open logs.
      *
      * @return bytes of batches
      */
@@ -334,25 +321,23 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * The logs whose folders are there, open or not.
+     * Lists the logs on disk, whether open or not.
      *
      * @return names, sorted
-     * @throws StorageException when the folder cannot be read
+     * @throws StorageException if the directory cannot be read
      */
     public List<TopicPartition> existing() {
         try {
             return directories.existing();
         } catch (final IOException e) {
-            throw failed("data folder cannot be listed", e);
+            throw failed("data directory cannot be listed", e);
         }
     }
 
     /**
-     * The topic id that a log's folder states.
+     * Returns a log's stored topic id, or empty if the log or its id is missing.
      *
-     * @param tp names the log
-     * @return empty when there is no such folder, or it states none
-     * @throws StorageException when the folder cannot be read
+     * @throws StorageException if the directory cannot be read
      */
     public Optional<UUID> topicIdOf(TopicPartition tp) {
         try {
@@ -365,9 +350,9 @@ public final class LogStore implements AutoCloseable {
     /**
      * Reads the text that {@link #saveReplicaMetadata} stored. The log need not be open.
      *
-     * @param tp names the log
+     * @param tp the partition
      * @return empty when the file is missing or corrupt
-     * @throws StorageException when the disk fails
+     * @throws StorageException if an I/O error occurs
      */
     public Optional<String> replicaMetadata(TopicPartition tp) {
         try {
@@ -381,10 +366,10 @@ public final class LogStore implements AutoCloseable {
      * Stores a broker's description of a replica beside its log, atomically and durably. Does nothing when there is no
      * such log. Must not be called while the log is being opened.
      *
-     * @param tp names the log
-     * @param topicId of its topic
+     * @param tp the partition
+     * @param topicId the topic id
      * @param text lines that each end with a line feed
-     * @throws StorageException when it may not be durable
+     * @throws StorageException if it may not be durable
      */
     public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
         synchronized (maintenanceLock) {
@@ -400,10 +385,9 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Changes how long records of a log are kept, from the next look on and until it is closed; nothing happens when it
-     * is not open.
+     * Changes a log's retention from the next retention check until the log is closed. Has no effect if it is not open.
      *
-     * @param tp names the log
+     * @param tp the partition
      * @param age see {@link LogConfig#retentionAge()}
      * @param bytes see {@link LogConfig#retentionBytes()}
      */
@@ -415,10 +399,10 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Closes a log; nothing happens when it is not open.
+     * Closes a log; has no effect if it is not open.
      *
-     * @param tp names the log
-     * @throws StorageException when not everything could be made durable; the log is closed nevertheless
+     * @param tp the partition
+     * @throws StorageException if not everything could be made durable; the log is closed nevertheless
      */
     public void closeLog(TopicPartition tp) {
         final Log log = logs.get(tp);
@@ -428,35 +412,34 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Deletes a log, open or not. When this returns, the log is closed, no start will find it again, and a new one of
-     * the same name may be opened. {@link #maintain()} gives the space back when the last lease on it was returned;
-     * after a crash the next store does. Needs no free space. Waits for an append and for a cycle of maintenance
-     * that is under way.
+     * Durably deletes a log, closing it if necessary. A new log of the same name can be opened immediately. {@link
+     * #maintain()} reclaims the space after the last lease is released, or after a restart. Needs no free space. Waits
+     * for any append or maintenance cycle in progress.
      *
-     * @param tp names the log
-     * @param topicId of its topic
-     * @return false when there is no such log, or its folder belongs to another topic; nothing happens then
-     * @throws IllegalStateException when the log is being opened
-     * @throws StorageException when the log may come back
+     * @param tp the partition
+     * @param topicId the topic id
+     * @return false when there is no such log, or its directory belongs to another topic; nothing is changed
+     * @throws IllegalStateException if the log is being opened
+     * @throws StorageException if the log may reappear after a crash
      */
     public boolean delete(TopicPartition tp, UUID topicId) {
-        return takeAway(tp, topicId, LogRemoval.DELETED);
+        return remove(tp, topicId, LogRemoval.DELETED);
     }
 
     /**
-     * Moves a log out of the way, open or not, for somebody to look at: its folder gets a name that ends with
-     * {@code -stray}. Waits for an append and for a cycle of maintenance that are under way.
+     * Closes a log if necessary and renames its directory with the suffix {@code -stray}, for an operator to inspect.
+     * Waits for any append or maintenance cycle in progress.
      *
-     * @param tp names the log
-     * @param topicId of its topic
-     * @param isReplaced whether others have everything that was in it, and it is fetched again: of all such folders of
-     *     a log only the one that reaches furthest is kept, and {@link #maintain()} gives back the space of the others
-     * @return false when there is no such log, or its folder belongs to another topic; nothing happens then
-     * @throws IllegalStateException when the log is being opened
-     * @throws StorageException when the log may come back under its name
+     * @param tp the partition
+     * @param topicId the topic id
+     * @param isReplaced whether the log will be fetched again from replicas that have all its data. Of several such
+     *     copies only the one that extends furthest is kept; {@link #maintain()} deletes the others.
+     * @return false, with no effect, if there is no such log with this topic id
+     * @throws IllegalStateException if the log is being opened
+     * @throws StorageException if the rename may not be durable
      */
     public boolean quarantine(TopicPartition tp, UUID topicId, boolean isReplaced) {
-        return takeAway(tp, topicId, isReplaced ? LogRemoval.REPLACED : LogRemoval.STRAY);
+        return remove(tp, topicId, isReplaced ? LogRemoval.REPLACED : LogRemoval.STRAY);
     }
 
     /**
@@ -470,28 +453,27 @@ public final class LogStore implements AutoCloseable {
         return quarantine(tp, topicId, isReplaced);
     }
 
-    private boolean takeAway(TopicPartition tp, UUID topicId, String suffix) {
+    private boolean remove(TopicPartition tp, UUID topicId, String suffix) {
         requireOpen();
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; wait for that first");
         }
         try {
             synchronized (maintenanceLock) {
-                return removal.takeAway(tp, topicId, logs.get(tp), suffix);
+                return removal.remove(tp, topicId, logs.get(tp), suffix);
             }
         } catch (final IOException e) {
-            throw failed("log cannot be taken away: log=" + tp, e);
+            throw failed("log cannot be removed: log=" + tp, e);
         } finally {
             busy.remove(tp);
         }
     }
 
     /**
-     * Deletes folders that were moved out of the way earlier.
+     * Schedules the quarantined directories of the given topics for deletion by {@link #maintain()}.
      *
-     * @param topicIds topics whose folders are to go
-     * @return the number of folders; {@link #maintain()} gives their space back
-     * @throws StorageException when the disk fails
+     * @return the number of directories
+     * @throws StorageException if an I/O error occurs
      */
     public int deleteStrays(Set<UUID> topicIds) {
         requireOpen();
@@ -503,7 +485,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * The number of folders of deleted logs that still take space.
+     * Returns the number of directories of deleted logs that still take space.
      *
      * @return 0 when nothing waits for {@link #maintain()}
      */
@@ -512,8 +494,8 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * How much of the closed segments {@link #maintain()} has read again to find damage, see
-     * {@link LogStoreConfig#scrubInterval()}.
+     * Returns how much of the closed segments {@link #maintain()} has read again to find corruption, see {@link
+     * LogStoreConfig#scrubInterval()}.
      *
      * @return bytes since the store was opened; it grows by {@link #sizeBytes()} in each interval, about
      */
@@ -521,51 +503,45 @@ public final class LogStore implements AutoCloseable {
         return scrubber.bytes();
     }
 
-    /**
-     * The high watermark that was checkpointed last: a hint that may be old.
-     *
-     * @param tp names the log
-     * @return an offset, 0 when there is none
-     */
+    /** Returns the last checkpointed high watermark, which may be stale, or 0 if there is none. */
     public long checkpointedHighWatermark(TopicPartition tp) {
-        return ledger.offsets().highWatermark(tp);
+        return storeMetadata.offsets().highWatermark(tp);
     }
 
     /**
-     * Checkpoints high watermarks durably. Entries of other partitions stay as long as their folders are there.
+     * Durably checkpoints high watermarks, keeping the entries of other existing logs.
      *
      * @param hws offsets by partition
-     * @throws StorageException when they may not be durable
+     * @throws StorageException if they may not be durable
      */
     public void checkpointHighWatermarks(Map<TopicPartition, Long> hws) {
         checkpointHighWatermarks(() -> hws);
     }
 
     /**
-     * The same with offsets that are read when no truncation can lower what is noted of them: whoever truncates a log
-     * lowers its high watermark first, and a checkpoint under way does not bring the old one back.
+     * Checkpoints high watermarks that are read under the checkpoint lock. If the caller lowers a high watermark before
+     * truncating, a concurrent checkpoint cannot restore the old value.
      *
      * @param hws gives offsets by partition; called once, must not call this store
-     * @throws StorageException when they may not be durable
+     * @throws StorageException if they may not be durable
      */
     public void checkpointHighWatermarks(Supplier<Map<TopicPartition, Long>> hws) {
         requireOpen();
         try {
-            ledger.beginRun();
-            ledger.offsets().writeHighWatermarks(hws, directories.existing());
+            storeMetadata.beginRun();
+            storeMetadata.offsets().writeHighWatermarks(hws, directories.existing());
         } catch (final IOException e) {
             throw failed("high watermarks cannot be checkpointed", e);
         }
     }
 
     /**
-     * One duty cycle of the maintenance thread: preallocates ahead of the writers, forces and seals rolled segments,
-     * advances recovery points, stores histories of epochs, deletes what need not be kept, deletes and cuts files whose
-     * last lease was given back, and the folders of deleted logs, and checks a part of the closed segments again. A log
-     * whose disk fails, or that is found to be damaged, is failed, the others go on. Blocks for forces; so not a thread
-     * that others wait for.
+     * Runs one maintenance cycle: preallocates space, flushes and seals rolled segments, checkpoints recovery points
+     * and epochs, applies retention, cleans up unleased files and deleted logs, and scrubs part of the closed segments.
+     * An I/O error or corruption fails only the affected log. Blocks on fsync, so do not call it from a
+     * latency-sensitive thread.
      *
-     * @return the number of things done
+     * @return the number of work items completed
      */
     public int maintain() {
         synchronized (maintenanceLock) {
@@ -575,10 +551,10 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Closes all logs, writes the recovery points, and last of all the marker of a clean stop, unless anything failed.
-     * A second call does nothing.
+     * Closes all logs, writes the recovery points, and last of all the clean shutdown marker, unless anything failed.
+     * Idempotent.
      *
-     * @throws StorageException when not everything could be made durable; everything is given back nevertheless
+     * @throws StorageException if not everything could be made durable; everything is released nevertheless
      */
     @Override
     public void close() {
@@ -603,16 +579,16 @@ public final class LogStore implements AutoCloseable {
             }
         }
         try {
-            dying.finish();
+            cleanup.finish();
             clock.observe();
-            ledger.close(directories.existing());
+            storeMetadata.close(directories.existing());
         } catch (final IOException e) {
-            problem = failed("data folder cannot be closed cleanly", e);
+            problem = failed("data directory cannot be closed cleanly", e);
         }
         try {
             lock.close();
         } catch (final IOException e) {
-            problem = failed("lock cannot be given back", e);
+            problem = failed("lock cannot be released", e);
         }
         if (problem != null) {
             throw problem;
@@ -620,11 +596,10 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Lets go of the folder as the end of the process would: nothing is forced, cut or noted, and the next start finds
-     * a folder that was not cleanly stopped. The writers must have stopped. For tests and demonstrations of a crash
-     * inside a process that lives on; after {@link #close} it does nothing.
+     * Releases the directory without flushing or writing anything, so that the next start sees an unclean shutdown.
+     * Simulates a process crash for tests and demos. Writers must have stopped. Has no effect after {@link #close}.
      *
-     * @throws StorageException when a file or the lock cannot be given back
+     * @throws StorageException if a file or the lock cannot be released
      */
     public void abandon() {
         synchronized (this) {
@@ -633,14 +608,14 @@ public final class LogStore implements AutoCloseable {
             }
             closed = true;
         }
-        ledger.spoil();
+        storeMetadata.markUnclean();
         try {
             for (final Log log : logs.all()) {
                 log.abandon();
             }
             lock.close();
         } catch (final IOException e) {
-            throw failed("data folder cannot be abandoned", e);
+            throw failed("data directory cannot be abandoned", e);
         }
     }
 }

@@ -8,33 +8,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Settings of a data folder. {@link #builder()} checks all of them together and names every problem at once.
+ * The configuration of a data directory. Validation reports all invalid settings together. Intervals, {@code
+ * writersMax} and {@code bytesMax} are applied by {@link LogStore#maintain()}.
  *
- * @param mappingsMax most mappings of closed segments that are kept for readers, 1 to {@value #MAPPINGS_MAX}; default
- *     1024; Linux allows a process 65 530 mappings by default; read when a closed segment is mapped
- * @param indexMemoryBytes most bytes of the heap for the indexes of closed segments, 0 or more; default an eighth of
- *     the heap's greatest size; read when a closed segment is mapped or looked up in. The index of a full segment of
- *     1 GiB takes 2 MiB, and 4 MiB more when it is searched by time; one that is not in memory is loaded again, which
- *     takes about a millisecond.
- * @param writersMax how many logs keep their active segment mapped and open at most while nobody appends to them, 1 to
- *     {@value #MAPPINGS_MAX}; default 1024; read by {@link LogStore#maintain()}. Each costs a mapping and a file
- *     descriptor; an append to a log without them takes some tens of microseconds longer.
- * @param checkpointInterval least time between two writings of the recovery points that only grew, 0 or more; default
- *     5 s; read by {@link LogStore#maintain()}. A recovery point that is behind costs time at the next start after a
- *     crash, never data.
- * @param retentionInterval time between two looks for what may be deleted, 0 or more; default 30 s; read by
- *     {@link LogStore#maintain()}
- * @param bytesMax most bytes of batches in all open logs together; default {@link LogConfig#UNLIMITED}; above it the
- *     oldest closed segments go that may be deleted, whichever log they belong to; read by {@link LogStore#maintain()}.
- *     Segments that are appended to take half of it at most: beyond that, the large ones are rolled early. Logs that
- *     have failed or are not open are not counted, because no record is deleted to make room for a broken log.
- * @param reserveBytes free space of the disk that logs do not use: what would take from it is refused with
- *     {@link DiskFullException}, 0 or more; default {@link #RESERVE_BY_DISK}: a twentieth of the disk, at most 1 GiB;
- *     read when a log needs more blocks
- * @param scrubInterval time in which all closed segments are read again, one after the other, to find what the disk has
- *     damaged, 0 (never) to 365 days; default 7 days, so that 1 TB is read at 1.7 MB/s; read by
- *     {@link LogStore#maintain()}. A log that is damaged fails, with a {@link CorruptLogException} as cause, while its
- *     other replicas can still help.
+ * @param mappingsMax maximum cached mappings of closed segments, 1 to {@value #MAPPINGS_MAX}; default 1024. Linux
+ *     allows a process 65,530 by default.
+ * @param indexMemoryBytes maximum heap for indexes of closed segments, 0 or more; default an eighth of the maximum
+ *     heap. A 1 GiB segment needs 2 MiB, plus 4 MiB if searched by time. Reloading an evicted index takes about a
+ *     millisecond.
+ * @param writersMax maximum logs that keep an idle active segment mapped and open, 1 to {@value #MAPPINGS_MAX}; default
+ *     1024. Each uses a mapping and a file descriptor; reopening adds tens of microseconds to an append.
+ * @param checkpointInterval minimum time between checkpoints that advance recovery points, 0 or more; default 5 s. A
+ *     stale recovery point lengthens recovery but loses no data.
+ * @param retentionInterval time between retention checks, 0 or more; default 30 s
+ * @param bytesMax maximum total size of all open logs; default {@link LogConfig#UNLIMITED}. Above it, the oldest
+ *     deletable closed segments of any log are deleted. Large active segments are rolled early if active segments use
+ *     more than half. Failed and unopened logs do not count, so that no record is deleted to make room for them.
+ * @param reserveBytes disk space to keep free, 0 or more; default {@link #RESERVE_BY_DISK}: 5% of the disk, at most 1
+ *     GiB. Appends that would use it throw {@link DiskFullException}.
+ * @param scrubInterval period in which all closed segments are checked for corruption, 0 (never) to 365 days; default 7
+ *     days, or 1.7 MB/s per TB. A corrupt log fails with a {@link CorruptLogException} as the cause, so that it can be
+ *     restored from another replica.
  */
 public record LogStoreConfig(
         int mappingsMax,
@@ -47,7 +41,7 @@ public record LogStoreConfig(
         Duration scrubInterval) {
     /** The reserve follows from the size of the disk. */
     public static final long RESERVE_BY_DISK = -1;
-    /** Greatest number of kept mappings. */
+    /** Maximum number of kept mappings. */
     public static final int MAPPINGS_MAX = 60_000;
 
     private static final long RESERVE_MAX = 1L << 30;
@@ -59,15 +53,7 @@ public record LogStoreConfig(
     /**
      * Checks all settings.
      *
-     * @param mappingsMax see the record
-     * @param indexMemoryBytes see the record
-     * @param writersMax see the record
-     * @param checkpointInterval see the record
-     * @param retentionInterval see the record
-     * @param bytesMax see the record
-     * @param reserveBytes see the record
-     * @param scrubInterval see the record
-     * @throws IllegalArgumentException when any is out of its range; the message names all of them
+     * @throws IllegalArgumentException if any is out of its range; the message names all of them
      */
     public LogStoreConfig {
         final List<String> problems = new ArrayList<>();
@@ -96,31 +82,19 @@ public record LogStoreConfig(
         }
     }
 
-    /**
-     * The reserve on a disk.
-     *
-     * @param fileSystem of the disk
-     * @param directory on the disk
-     * @return bytes
-     * @throws IOException when the size of the disk cannot be had
-     */
     long reserveOn(FileSystem fileSystem, Path directory) throws IOException {
         return reserveBytes == RESERVE_BY_DISK
                 ? Math.min(RESERVE_MAX, fileSystem.totalBytes(directory) / RESERVE_PART)
                 : reserveBytes;
     }
 
-    /**
-     * The defaults.
-     *
-     * @return a configuration
-     */
+    /** Returns the defaults. */
     public static LogStoreConfig defaults() {
         return builder().build();
     }
 
     /**
-     * A builder that holds the defaults.
+     * Returns a builder that holds the defaults.
      *
      * @return a new builder
      */
@@ -128,7 +102,7 @@ public record LogStoreConfig(
         return new Builder();
     }
 
-    /** Collects settings; not thread-safe. */
+    /** A configuration builder; not thread-safe. */
     public static final class Builder {
         private int mappingsMax = 1024;
         private long indexMemoryBytes = Runtime.getRuntime().maxMemory() / HEAP_PART;
@@ -142,7 +116,7 @@ public record LogStoreConfig(
         private Builder() {}
 
         /**
-         * Most mappings of closed segments.
+         * Sets the maximum number of mappings of closed segments.
          *
          * @param count see {@link LogStoreConfig}
          * @return this
@@ -153,7 +127,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Most memory for the indexes of closed segments.
+         * Sets the maximum memory for the indexes of closed segments.
          *
          * @param bytes see {@link LogStoreConfig}
          * @return this
@@ -164,7 +138,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Least time between two writings of the recovery points.
+         * Sets the minimum time between checkpoints of the recovery points.
          *
          * @param interval see {@link LogStoreConfig}
          * @return this
@@ -175,7 +149,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Most logs that keep their active segment open while idle.
+         * Sets the maximum number of logs that keep their active segment open while idle.
          *
          * @param count see {@link LogStoreConfig}
          * @return this
@@ -186,7 +160,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Time between two looks for what may be deleted.
+         * Sets the time between retention checks.
          *
          * @param interval see {@link LogStoreConfig}
          * @return this
@@ -197,7 +171,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Most bytes in all logs together.
+         * Sets the maximum number of bytes in all logs together.
          *
          * @param bytes see {@link LogStoreConfig}
          * @return this
@@ -208,7 +182,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Free space that logs do not use.
+         * Sets the free space that logs do not use.
          *
          * @param bytes see {@link LogStoreConfig}
          * @return this
@@ -219,7 +193,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Time in which all closed segments are checked again.
+         * Sets the time in which all closed segments are checked again.
          *
          * @param interval see {@link LogStoreConfig}
          * @return this
@@ -230,10 +204,10 @@ public record LogStoreConfig(
         }
 
         /**
-         * Checks everything.
+         * Validates the settings and builds the configuration.
          *
          * @return the configuration
-         * @throws IllegalArgumentException when any setting is out of its range; the message names all of them
+         * @throws IllegalArgumentException if any setting is out of its range; the message names all of them
          */
         public LogStoreConfig build() {
             return new LogStoreConfig(

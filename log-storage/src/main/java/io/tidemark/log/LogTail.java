@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Follows a log from an offset on and waits at its end, without spinning. Records are taken one by one, as copies, or
- * by a handler, in place. It waits for what was appended, not for what was forced. While it waits and between two calls
- * it holds no lease, so that an idle one keeps no space of a log that was deleted. Not thread-safe; appends and other
- * tails go on meanwhile.
+ * Reads a log sequentially and blocks at its end. Records are returned as copies or passed to a handler in place, as
+ * soon as they are appended, whether or not they are flushed. No lease is held while waiting or between calls, so an
+ * idle tail does not pin deleted segments. Not thread-safe, but may run concurrently with appends and other tails.
  *
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
@@ -33,13 +32,6 @@ public final class LogTail implements AutoCloseable {
     private long readEnd;
     private boolean closed;
 
-    /**
-     * A tail.
-     *
-     * @param log to follow
-     * @param state of the log
-     * @param fromOffset first offset wanted
-     */
     LogTail(Log log, LogState state, long fromOffset) {
         this.log = log;
         this.state = state;
@@ -48,25 +40,21 @@ public final class LogTail implements AutoCloseable {
         state.signal().opened();
     }
 
-    /**
-     * The offset that is wanted next.
-     *
-     * @return an offset
-     */
+    /** Returns the next offset to read. */
     public long position() {
         return position;
     }
 
     /**
-     * Takes the next record, and waits for it.
+     * Returns the next record, waiting for one if necessary.
      *
      * @param timeout longest wait; zero does not wait
-     * @return a copy of the record, empty when none came in time
-     * @throws InterruptedException when the caller is interrupted while it waits
-     * @throws OffsetOutOfRangeException when the position was deleted or truncated; the exception says where the log
+     * @return a copy of the record, empty on timeout
+     * @throws InterruptedException if the caller is interrupted while it waits
+     * @throws OffsetOutOfRangeException if the position was deleted or truncated; the exception says where the log
      *     begins
-     * @throws IllegalStateException when the log or this was closed
-     * @throws StorageException when the disk cannot read or the log is damaged; the next call tries the same again
+     * @throws IllegalStateException if the log or this was closed
+     * @throws StorageException if a read fails or the log is corrupt; the next call retries
      */
     public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
         try {
@@ -76,11 +64,6 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    /**
-     * Takes the record that the cursor stands on.
-     *
-     * @return a copy
-     */
     LogRecord take() {
         try {
             final LogRecord record = new LogRecord(
@@ -113,12 +96,7 @@ public final class LogTail implements AutoCloseable {
         return List.copyOf(copies);
     }
 
-    /**
-     * Takes the records that are there.
-     *
-     * @param recordsMax most records, 0 or more
-     * @return copies
-     */
+    /** Copies the available records without waiting. */
     List<LogRecord> take(int recordsMax) {
         if (recordsMax < 0) {
             throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 0");
@@ -131,16 +109,16 @@ public final class LogTail implements AutoCloseable {
     }
 
     /**
-     * Hands records to a handler: those that are there, or, after a wait, those that came.
+     * Passes the available records to a handler, waiting for the first if necessary.
      *
-     * @param handler called by the caller's thread; when it throws, the record counts as taken
-     * @param recordsMax most records, 1 or more
+     * @param handler called by the caller's thread; when it throws, the record is consumed
+     * @param recordsMax maximum number of records, 1 or more
      * @param timeout longest wait for the first; zero does not wait
-     * @return the number of records handed out, 0 when none came in time
-     * @throws InterruptedException when the caller is interrupted while it waits
-     * @throws OffsetOutOfRangeException when the position was deleted or truncated
-     * @throws IllegalStateException when the log or this was closed
-     * @throws StorageException when the disk cannot read or the log is damaged; the next call tries the same again
+     * @return the number of records handed out, 0 on timeout
+     * @throws InterruptedException if the caller is interrupted while it waits
+     * @throws OffsetOutOfRangeException if the position was deleted or truncated
+     * @throws IllegalStateException if the log or this was closed
+     * @throws StorageException if a read fails or the log is corrupt; the next call retries
      */
     public int poll(RecordHandler handler, int recordsMax, Duration timeout) throws InterruptedException {
         if (recordsMax < 1) {
@@ -161,7 +139,7 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    /** Sets the cursor on the next record, and waits for it: what comes first may be no record for a reader. */
+    /** Waits for the next record. Loops, because a new batch may contain only skipped records. */
     private boolean await(Duration timeout) throws InterruptedException {
         if (advance()) {
             return true;
@@ -178,19 +156,19 @@ public final class LogTail implements AutoCloseable {
         return false;
     }
 
-    /** Whether another read may find more than the last one, or tell why there will never be more. */
+    /** Whether the log has changed or closed since the last read. */
     private boolean hasChanged() {
         return state.view().endOffset() != readEnd || isOutdated();
     }
 
-    /** Whether what was read is not, or not surely, a part of the log any more. */
+    /** Whether the last read may no longer be part of the log. */
     private boolean isOutdated() {
         final LogView view = state.view();
         return state.isClosed() || view.generation() != readGeneration || view.startOffset() > position;
     }
 
     /**
-     * Sets the cursor on the next record at or behind the position.
+     * Sets the cursor on the next record at or after the position.
      *
      * @return false when there is none yet
      */
@@ -226,7 +204,7 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    /** Has the next call read from the position on, so that nothing is passed over in silence after an error. */
+    /** Makes the next call reread from the position, so that an error skips no records. */
     private void startAgain() {
         hasCursor = false;
         batchAt = 0;
@@ -237,7 +215,7 @@ public final class LogTail implements AutoCloseable {
         openedAt = batchAt;
         batch.wrap(slice.buffer(), batchAt, sliceEnd - batchAt);
         batchAt += batch.sizeInBytes();
-        // First of all: the bit of a control batch may be the one that was flipped.
+        // Checked first, because the control bit itself may be corrupt.
         batch.ensureValid();
         if (batch.isControl() || (batch.isTransactional() && isAborted())) {
             position = Math.max(position, batch.nextOffset());
@@ -263,7 +241,7 @@ public final class LogTail implements AutoCloseable {
         }
         sliceEnd = 0;
         batchAt = 0;
-        // Before the read: what comes after it changes one of the two.
+        // Captured before the read, so that any later change is detected.
         final LogView view = state.view();
         readGeneration = view.generation();
         readEnd = view.endOffset();
@@ -275,7 +253,7 @@ public final class LogTail implements AutoCloseable {
         return true;
     }
 
-    /** Gives back what it holds of the log. A second call does nothing. */
+    /** Releases this tail's resources. Idempotent. */
     @Override
     public void close() {
         if (!closed) {

@@ -1,14 +1,14 @@
 package io.tidemark.log;
 
-/** A batch cannot be opened or made here because the library of its codec is not there. Nothing was stored. */
+/** Thrown when the library for a compression codec cannot be loaded. Nothing was stored. */
 public final class MissingCodecException extends InvalidBatchException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * An error with the failure to load the library as its cause.
+     * Creates the exception.
      *
-     * @param compression whose library is missing
-     * @param cause what was caught
+     * @param compression the compression whose library is missing
+     * @param cause the cause
      */
     public MissingCodecException(Compression compression, Throwable cause) {
         super("the library of a codec cannot be loaded: codec=" + compression.label() + ", artifact="

@@ -1,17 +1,17 @@
 package io.tidemark.log;
 
-/** Is told of the batches of idempotent producers that a log holds, or held. */
+/** A callback that receives the batch metadata of idempotent producers. */
 @FunctionalInterface
 public interface ProducerHandler {
     /**
-     * Takes the next batch. Batches of one producer come in the order of the log.
+     * Called for each batch, in log order for each producer.
      *
      * @param producerId the producer, 0 or more
      * @param epoch the producer's epoch
-     * @param baseSequence the producer's number of the first record; they run from 2147483647 to 0
+     * @param baseSequence the sequence of the first record; wraps from 2147483647 to 0
      * @param baseOffset offset of the first record
      * @param nextOffset exclusive end of the batch; there is one number for each offset
-     * @param timestamp the greatest of the records, milliseconds since the epoch of Unix, -1 when there is none
+     * @param timestamp the largest of the records, milliseconds since the Unix epoch, -1 when there is none
      */
     void onBatch(long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp);
 }

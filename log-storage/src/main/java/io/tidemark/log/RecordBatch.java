@@ -12,9 +12,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of one record batch in a buffer. Wrapping checks that the header is there and that the stated size fits the
- * bytes given, so that the accessors never read beyond them; {@link #ensureValid()} checks the rest. One object can be
- * wrapped again and again. Not thread-safe. It is valid as long as the bytes under it are.
+ * A reusable view of one record batch in a buffer. {@link #wrap} checks the header and size, so accessors never read
+ * out of bounds; {@link #ensureValid()} verifies the checksum. Not thread-safe, and valid only as long as the
+ * underlying bytes.
  */
 public final class RecordBatch {
     private static final int RETAINED_BYTES_MAX = 4 << 20;
@@ -26,17 +26,17 @@ public final class RecordBatch {
     private int size;
     private @Nullable Decompressor decompressor;
 
-    /** A view of nothing; wrap a buffer before any other call. */
+    /** Creates an empty view; wrap a buffer before any other call. */
     public RecordBatch() {}
 
     /**
-     * Looks at the batch that begins at {@code index}; bytes after it are ignored.
+     * Wraps the batch at {@code index}, ignoring any bytes after it.
      *
-     * @param buffer that holds the batch
+     * @param buffer the buffer that holds the batch
      * @param index where it begins
-     * @param length number of bytes that may be looked at
+     * @param length number of bytes that may be read
      * @return this
-     * @throws InvalidBatchException when the bytes do not begin with a batch header whose size fits into {@code length}
+     * @throws InvalidBatchException if the bytes do not begin with a batch header whose size fits into {@code length}
      */
     public RecordBatch wrap(DirectBuffer buffer, int index, int length) {
         if (index < 0 || length < 0 || length > buffer.capacity() - index) {
@@ -45,8 +45,8 @@ public final class RecordBatch {
         }
         final BatchDefect defect = BatchValidator.checkHeader(buffer, index, length, Integer.MAX_VALUE);
         if (defect != BatchDefect.NONE) {
-            throw new InvalidBatchException("no record batch: " + defect.textAt(buffer, index, length) + ", index="
-                    + index + ", length=" + length + "; give whole batches");
+            throw new InvalidBatchException("invalid record batch: " + defect.textAt(buffer, index, length) + ", index="
+                    + index + ", length=" + length + "; pass whole batches");
         }
         this.buffer = buffer;
         this.index = index;
@@ -54,17 +54,13 @@ public final class RecordBatch {
         return this;
     }
 
-    /**
-     * The buffer under this view.
-     *
-     * @return as given to {@link #wrap}
-     */
+    /** Returns the wrapped buffer. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
     /**
-     * Where the batch begins in the buffer.
+     * Returns where the batch begins in the buffer.
      *
      * @return as given to {@link #wrap}
      */
@@ -73,7 +69,7 @@ public final class RecordBatch {
     }
 
     /**
-     * The size of the whole batch.
+     * Returns the size of the whole batch.
      *
      * @return bytes, header included
      */
@@ -81,17 +77,13 @@ public final class RecordBatch {
         return size;
     }
 
-    /**
-     * The offset of the first record.
-     *
-     * @return an offset
-     */
+    /** Returns the offset of the first record. */
     public long baseOffset() {
         return BatchDescriptor.baseOffset(buffer, index);
     }
 
     /**
-     * The offset of the last record.
+     * Returns the offset of the last record.
      *
      * @return an offset, inclusive
      */
@@ -99,17 +91,13 @@ public final class RecordBatch {
         return BatchDescriptor.lastOffset(buffer, index);
     }
 
-    /**
-     * The offset after the last record.
-     *
-     * @return an offset
-     */
+    /** Returns the offset after the last record. */
     public long nextOffset() {
         return lastOffset() + 1;
     }
 
     /**
-     * The epoch of the leader that appended the batch.
+     * Returns the epoch of the leader that appended the batch.
      *
      * @return an epoch; {@link Log#NO_EPOCH} before it was appended
      */
@@ -117,17 +105,13 @@ public final class RecordBatch {
         return BatchDescriptor.leaderEpoch(buffer, index);
     }
 
-    /**
-     * The number of records as the header states it.
-     *
-     * @return a count
-     */
+    /** Returns the record count from the header. */
     public int recordCount() {
         return BatchDescriptor.recordCount(buffer, index);
     }
 
     /**
-     * The id of the idempotent producer.
+     * Returns the id of the idempotent producer.
      *
      * @return an id, -1 when there is none
      */
@@ -136,7 +120,7 @@ public final class RecordBatch {
     }
 
     /**
-     * The epoch of the idempotent producer.
+     * Returns the epoch of the idempotent producer.
      *
      * @return an epoch, -1 when there is none
      */
@@ -145,7 +129,7 @@ public final class RecordBatch {
     }
 
     /**
-     * The sequence number of the first record.
+     * Returns the sequence number of the first record.
      *
      * @return a number, -1 when there is none
      */
@@ -153,11 +137,7 @@ public final class RecordBatch {
         return buffer.getInt(index + BatchDescriptor.BASE_SEQUENCE, BIG_ENDIAN);
     }
 
-    /**
-     * The sequence number of the last record; after the greatest int follows 0.
-     *
-     * @return a number, -1 when there is none
-     */
+    /** Returns the sequence of the last record, or -1 if there is none. Sequences wrap to 0 on overflow. */
     public int lastSequence() {
         final int first = baseSequence();
         return first < 0
@@ -166,26 +146,25 @@ public final class RecordBatch {
     }
 
     /**
-     * The timestamp of the first record.
+     * Returns the timestamp of the first record.
      *
-     * @return milliseconds since the epoch of Unix, as the producer gave it
+     * @return milliseconds since the Unix epoch, as the producer gave it
      */
     public long baseTimestamp() {
         return buffer.getLong(index + BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
     }
 
     /**
-     * The greatest timestamp.
+     * Returns the largest timestamp.
      *
-     * @return milliseconds since the epoch of Unix; of the producer's clock or of the append, see
-     *     {@link #timestampType()}
+     * @return milliseconds since the Unix epoch; of the producer's clock or of the append, see {@link #timestampType()}
      */
     public long maxTimestamp() {
         return buffer.getLong(index + BatchDescriptor.MAX_TIMESTAMP, BIG_ENDIAN);
     }
 
     /**
-     * The attribute bits.
+     * Returns the attribute bits.
      *
      * @return bits 0-2 codec, 3 timestamp type, 4 transactional, 5 control
      */
@@ -193,17 +172,13 @@ public final class RecordBatch {
         return BatchDescriptor.attributes(buffer, index);
     }
 
-    /**
-     * Whether the records are marks of the system and not of users.
-     *
-     * @return the control bit
-     */
+    /** Returns whether this is a control batch. */
     public boolean isControl() {
         return (attributes() & BatchDescriptor.CONTROL_MASK) != 0;
     }
 
     /**
-     * Whether the records are part of a transaction.
+     * Returns whether the records are part of a transaction.
      *
      * @return the transactional bit
      */
@@ -212,7 +187,7 @@ public final class RecordBatch {
     }
 
     /**
-     * Whose time the timestamps are.
+     * Returns the timestamp type.
      *
      * @return with {@link TimestampType#APPEND_TIME} every record has the time {@link #maxTimestamp()}
      */
@@ -221,7 +196,7 @@ public final class RecordBatch {
     }
 
     /**
-     * How the records are compressed.
+     * Returns how the records are compressed.
      *
      * @return the codec
      */
@@ -230,7 +205,7 @@ public final class RecordBatch {
     }
 
     /**
-     * Whether the records are compressed.
+     * Returns whether the records are compressed.
      *
      * @return true when the attributes name a codec
      */
@@ -239,7 +214,7 @@ public final class RecordBatch {
     }
 
     /**
-     * Whether the checksum matches. Reads every byte of the batch; safe on mapped files.
+     * Returns whether the checksum matches. Reads every byte of the batch; safe on mapped files.
      *
      * @return false when the bytes were changed
      */
@@ -249,9 +224,9 @@ public final class RecordBatch {
     }
 
     /**
-     * Does nothing when the checksum matches. Reads every byte of the batch.
+     * Verifies the checksum, reading the whole batch.
      *
-     * @throws CorruptBatchException when the bytes were changed
+     * @throws CorruptBatchException if the bytes were changed
      */
     public void ensureValid() {
         if (!isValid()) {
@@ -266,12 +241,12 @@ public final class RecordBatch {
     }
 
     /**
-     * A cursor before the first record. There is one per view: asking again begins anew. Compressed records are opened
-     * into memory of this view, at most {@link Compression#DECOMPRESSED_BYTES_MAX}; the others are read in place.
+     * Returns this view's single cursor, reset to before the first record. Compressed records are decompressed into the
+     * view's memory, up to {@link Compression#DECOMPRESSED_BYTES_MAX}; others are read in place.
      *
      * @return the cursor
-     * @throws MissingCodecException when the library of the batch's codec is not there
-     * @throws InvalidBatchException when the records cannot be decompressed
+     * @throws MissingCodecException if the library of the batch's codec is missing
+     * @throws InvalidBatchException if the records cannot be decompressed
      */
     public RecordCursor records() {
         if (!isCompressed()) {
@@ -283,11 +258,11 @@ public final class RecordBatch {
     }
 
     /**
-     * A copy of the bytes of the records, as they are or would be in an uncompressed batch.
+     * Returns a copy of the bytes of the records, as they are or would be in an uncompressed batch.
      *
      * @return new bytes
-     * @throws MissingCodecException when the library of the batch's codec is not there
-     * @throws InvalidBatchException when the records cannot be decompressed
+     * @throws MissingCodecException if the library of the batch's codec is missing
+     * @throws InvalidBatchException if the records cannot be decompressed
      */
     public byte[] recordBytes() {
         if (!isCompressed()) {

@@ -6,10 +6,9 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Walks the records of one batch without garbage: in place, or, when they are compressed, in memory of the
- * {@link RecordBatch}. Every length is checked before it is used: bytes that are no records end in an
- * {@link InvalidBatchException}, never in a read beyond the batch. Not thread-safe; valid as long as the batch under it
- * is.
+ * Iterates over the records of a {@link RecordBatch} without allocating. Lengths are validated, so malformed records
+ * cause an {@link InvalidBatchException} and never an out-of-bounds read. Not thread-safe, and valid only as long as
+ * the batch.
  */
 public final class RecordCursor {
     private final RecordFields record = new RecordFields();
@@ -25,18 +24,9 @@ public final class RecordCursor {
     private int number;
     private int delta;
 
-    /** A cursor over nothing. */
     RecordCursor() {}
 
-    /**
-     * Goes before the first record of a batch.
-     *
-     * @param batch with a checked header
-     * @param records that holds the uncompressed records
-     * @param from where the first one begins
-     * @param to first index after the last one
-     * @return this
-     */
+    /** Positions the cursor before the first record. */
     RecordCursor wrap(RecordBatch batch, DirectBuffer records, int from, int to) {
         buffer = records;
         baseOffset = batch.baseOffset();
@@ -52,10 +42,10 @@ public final class RecordCursor {
     }
 
     /**
-     * Goes to the next record.
+     * Advances to the next record.
      *
      * @return false when there is none
-     * @throws InvalidBatchException when the bytes are no record
+     * @throws InvalidBatchException if the bytes are not a valid record
      */
     public boolean next() {
         if (number + 1 >= recordCount) {
@@ -79,11 +69,11 @@ public final class RecordCursor {
     private InvalidBatchException malformed(BatchDefect defect) {
         return new InvalidBatchException("malformed record: " + defect.text() + ", baseOffset=" + baseOffset
                 + ", record=" + number + ", index=" + next + ", limit=" + limit
-                + "; the batch was built wrongly or is damaged");
+                + "; the batch is malformed or corrupt");
     }
 
     /**
-     * The buffer that the offsets below point into.
+     * Returns the buffer that the offsets below point into.
      *
      * @return the batch's buffer
      */
@@ -92,7 +82,7 @@ public final class RecordCursor {
     }
 
     /**
-     * The offset of the current record.
+     * Returns the offset of the current record.
      *
      * @return an offset of the log
      */
@@ -101,25 +91,21 @@ public final class RecordCursor {
     }
 
     /**
-     * The timestamp of the current record.
+     * Returns the timestamp of the current record.
      *
-     * @return milliseconds since the epoch of Unix: as the producer gave it, or of the append of the whole batch
+     * @return milliseconds since the Unix epoch: as the producer gave it, or of the append of the whole batch
      */
     public long timestamp() {
         return isAppendTime ? baseTimestamp : baseTimestamp + record.timestampDelta();
     }
 
-    /**
-     * Where the key begins in the buffer.
-     *
-     * @return an index
-     */
+    /** Returns where the key begins in the buffer. */
     public int keyOffset() {
         return record.keyOffset();
     }
 
     /**
-     * The length of the key.
+     * Returns the length of the key.
      *
      * @return bytes, -1 when the key is null
      */
@@ -127,17 +113,13 @@ public final class RecordCursor {
         return record.keyLength();
     }
 
-    /**
-     * Where the value begins in the buffer.
-     *
-     * @return an index
-     */
+    /** Returns where the value begins in the buffer. */
     public int valueOffset() {
         return record.valueOffset();
     }
 
     /**
-     * The length of the value.
+     * Returns the length of the value.
      *
      * @return bytes, -1 when the value is null
      */
@@ -145,38 +127,22 @@ public final class RecordCursor {
         return record.valueLength();
     }
 
-    /**
-     * The number of headers.
-     *
-     * @return a count
-     */
+    /** Returns the number of headers. */
     public int headersCount() {
         return record.headersCount();
     }
 
-    /**
-     * A cursor before the first header of the current record. There is one per record cursor: asking again begins anew.
-     *
-     * @return the headers
-     */
+    /** Returns this cursor's single header cursor, reset to before the first header of the current record. */
     public HeaderCursor headers() {
         return headers.wrap(buffer, record.headersOffset(), record.headersCount());
     }
 
-    /**
-     * A copy of the key.
-     *
-     * @return new bytes; empty when the key is null, which {@link #keyLength()} tells apart
-     */
+    /** Returns a copy of the key. A null key yields an empty array and a {@link #keyLength()} of -1. */
     public byte[] key() {
         return copyOf(record.keyOffset(), record.keyLength());
     }
 
-    /**
-     * A copy of the value.
-     *
-     * @return new bytes; empty when the value is null, which {@link #valueLength()} tells apart
-     */
+    /** Returns a copy of the value. A null value yields an empty array and a {@link #valueLength()} of -1. */
     public byte[] value() {
         return copyOf(record.valueOffset(), record.valueLength());
     }

@@ -1,12 +1,12 @@
 package io.tidemark.log;
 
-/** Takes records in the order of their offsets. */
+/** A callback that receives records in offset order. */
 @FunctionalInterface
 public interface RecordHandler {
     /**
-     * Takes a record.
+     * Called for each record.
      *
-     * @param record on which the cursor stands, in place; to be looked at during the call only
+     * @param record a cursor positioned on the record, valid only during the call
      */
     void onRecord(RecordCursor record);
 }

@@ -7,19 +7,18 @@ import org.agrona.ExpandableArrayBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of a record that is about to be appended, in their order; keys may repeat. They are kept as the bytes of
- * the format. One object can be cleared and filled again and again; keys given as bytes make no garbage. Not
- * thread-safe.
+ * A reusable, ordered list of encoded headers for a record to append. Keys may repeat. Adding a key as bytes does not
+ * allocate. Not thread-safe.
  */
 public final class RecordHeaders {
-    /** Most bytes that the headers of one record may take: 1 MiB. */
+    /** Maximum number of bytes that the headers of one record may take: 1 MiB. */
     public static final int BYTES_MAX = 1 << 20;
 
     private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer(64);
     private int length;
     private int count;
 
-    /** No headers. */
+    /** Creates an empty list. */
     public RecordHeaders() {}
 
     /**
@@ -39,7 +38,7 @@ public final class RecordHeaders {
      * @param key encoded as UTF-8; may be empty
      * @param value bytes, or null
      * @return this
-     * @throws IllegalArgumentException when the headers would take more than {@link #BYTES_MAX}; nothing was added
+     * @throws IllegalArgumentException if the headers would take more than {@link #BYTES_MAX}; nothing was added
      */
     public RecordHeaders add(String key, byte @Nullable [] value) {
         return add(key.getBytes(StandardCharsets.UTF_8), value);
@@ -51,7 +50,7 @@ public final class RecordHeaders {
      * @param key UTF-8; may be empty
      * @param value bytes, or null
      * @return this
-     * @throws IllegalArgumentException when the headers would take more than {@link #BYTES_MAX}; nothing was added
+     * @throws IllegalArgumentException if the headers would take more than {@link #BYTES_MAX}; nothing was added
      */
     public RecordHeaders add(byte[] key, byte @Nullable [] value) {
         final int valueLength = value == null ? -1 : value.length;
@@ -66,14 +65,14 @@ public final class RecordHeaders {
     }
 
     /**
-     * Adds a header whose value stands in a buffer.
+     * Adds a header whose value resides in a buffer.
      *
      * @param key UTF-8; may be empty
-     * @param value that holds the bytes
-     * @param valueIndex of the first byte
+     * @param value the buffer that holds the bytes
+     * @param valueIndex the index of the first byte
      * @param valueLength number of bytes
      * @return this
-     * @throws IllegalArgumentException when the headers would take more than {@link #BYTES_MAX}; nothing was added
+     * @throws IllegalArgumentException if the headers would take more than {@link #BYTES_MAX}; nothing was added
      */
     public RecordHeaders add(byte[] key, DirectBuffer value, int valueIndex, int valueLength) {
         int at = begin(key.length, valueLength);
@@ -89,7 +88,7 @@ public final class RecordHeaders {
         if (after > BYTES_MAX) {
             throw new IllegalArgumentException("headers of a record are too large: headerCount=" + count
                     + ", usedBytes=" + length + ", keyLength=" + keyLength + ", valueLength=" + valueLength
-                    + ", bytesMax=" + BYTES_MAX + "; put large things into the value");
+                    + ", bytesMax=" + BYTES_MAX + "; put large data in the value");
         }
         return length;
     }
@@ -100,26 +99,18 @@ public final class RecordHeaders {
         return this;
     }
 
-    /**
-     * The number of headers.
-     *
-     * @return a count
-     */
+    /** Returns the number of headers. */
     public int count() {
         return count;
     }
 
-    /**
-     * What the headers take in a record, without their number.
-     *
-     * @return bytes
-     */
+    /** Returns the encoded size in bytes, excluding the header count. */
     public int sizeInBytes() {
         return length;
     }
 
     /**
-     * The headers in the bytes of the format.
+     * Returns the headers in the bytes of the format.
      *
      * @return a buffer, from 0 to {@link #sizeInBytes()}
      */

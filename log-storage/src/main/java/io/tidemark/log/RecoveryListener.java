@@ -1,11 +1,11 @@
 package io.tidemark.log;
 
-/** Is told how far {@link LogStore#recoverAll} has come. Called by the executor's threads, by one at a time. */
+/** Receives progress from {@link LogStore#recoverAll}. Called on the executor's threads, one call at a time. */
 public interface RecoveryListener {
     /**
-     * A log was recovered.
+     * Called after a log is recovered.
      *
-     * @param partition names the log
+     * @param partition the partition
      * @param report what had to be done
      * @param logEndOffset end of the log
      * @param done number of logs done, this one included
@@ -14,9 +14,9 @@ public interface RecoveryListener {
     void recovered(TopicPartition partition, RecoveryReport report, long logEndOffset, int done, int total);
 
     /**
-     * A log could not be recovered; it was left as it was.
+     * Called when a log cannot be recovered. The log is left unchanged.
      *
-     * @param partition names the log
+     * @param partition the partition
      * @param failure why
      * @param done number of logs done, this one included
      * @param total number of logs to be done

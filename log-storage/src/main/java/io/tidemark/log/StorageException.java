@@ -2,24 +2,24 @@ package io.tidemark.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** The disk, or what stands on it, did not do what was asked. The message says what, where and what to do. */
+/** Thrown when a storage operation fails or stored data is invalid. */
 public class StorageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * An error without a cause.
+     * Creates the exception.
      *
-     * @param message what, where, what to do
+     * @param message the detail message
      */
     public StorageException(String message) {
         super(message);
     }
 
     /**
-     * An error with a cause.
+     * Creates the exception.
      *
-     * @param message what, where, what to do
-     * @param cause what was caught, null when there is none
+     * @param message the detail message
+     * @param cause the cause, null when there is none
      */
     public StorageException(String message, @Nullable Throwable cause) {
         super(message, cause);

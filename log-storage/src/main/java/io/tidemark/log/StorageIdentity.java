@@ -5,10 +5,10 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * Who a data folder belongs to.
+ * The identity of a data directory and the broker that owns it.
  *
- * @param clusterId the cluster, empty until the folder was bound
- * @param nodeId the broker, empty until the folder was bound
- * @param directoryId names this very folder; made when the folder was first opened
+ * @param clusterId the cluster, empty until the directory was bound
+ * @param nodeId the broker, empty until the directory was bound
+ * @param directoryId names this very directory; created when the directory was first opened
  */
 public record StorageIdentity(Optional<String> clusterId, OptionalInt nodeId, UUID directoryId) {}

@@ -1,9 +1,9 @@
 package io.tidemark.log;
 
-/** Whose time the timestamps of records are. */
+/** The source of record timestamps. */
 public enum TimestampType {
-    /** The producer's: each record has its own. */
+    /** The producer sets each record's timestamp. */
     CREATE_TIME,
-    /** The leader's: every record of a batch has the time at which the batch was appended. */
+    /** The leader sets the append time for all records of a batch. */
     APPEND_TIME
 }

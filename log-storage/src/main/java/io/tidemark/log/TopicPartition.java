@@ -1,21 +1,19 @@
 package io.tidemark.log;
 
 /**
- * Names a log: a topic and the number of a partition of it. The name stands in the name of a folder, so it is checked.
+ * A topic name and partition number. Both are validated, because they form a directory name.
  *
  * @param topic 1 to 249 of letters, digits, dot, underscore and hyphen; neither "." nor ".."
  * @param partition 0 or more
  */
 public record TopicPartition(String topic, int partition) {
-    /** Most characters of a topic's name; with a partition and a suffix it still fits a file name. */
+    /** Maximum number of characters of a topic's name; with a partition and a suffix it still fits a file name. */
     public static final int TOPIC_LENGTH_MAX = 249;
 
     /**
      * Checks both parts.
      *
-     * @param topic see the record
-     * @param partition see the record
-     * @throws IllegalArgumentException when the topic's name or the partition is not valid
+     * @throws IllegalArgumentException if the topic's name or the partition is not valid
      */
     public TopicPartition {
         if (!isValidTopic(topic)) {
@@ -28,12 +26,7 @@ public record TopicPartition(String topic, int partition) {
         }
     }
 
-    /**
-     * Whether a text may name a topic.
-     *
-     * @param topic the text
-     * @return false when the record's constructor would refuse it
-     */
+    /** Returns whether the constructor accepts this topic name. */
     public static boolean isValidTopic(String topic) {
         if (topic.isEmpty() || topic.length() > TOPIC_LENGTH_MAX || topic.equals(".") || topic.equals("..")) {
             return false;
@@ -49,7 +42,7 @@ public record TopicPartition(String topic, int partition) {
     }
 
     /**
-     * The name of the folder that holds the log.
+     * Returns the name of the directory that holds the log.
      *
      * @return topic, hyphen, partition
      */

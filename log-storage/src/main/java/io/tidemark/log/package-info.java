@@ -1,6 +1,4 @@
-/**
- * A segmented, memory-mapped commit log on one disk. Start at {@code Log}.
- */
+/** A segmented, memory-mapped commit log on one disk. Start at {@code Log}. */
 @NullMarked
 package io.tidemark.log;
 

@@ -322,7 +322,7 @@ class BatchContentTest {
                         "61 field=length of a record does not fit the batch",
                         "63 field=maxTimestamp is not the greatest timestamp of the records, or one is below -1,"
                                 + " stored=5",
-                        "64 field=offsetDelta of a record does not continue the one before",
+                        "64 field=offsetDelta of a record is out of sequence",
                         "65 field=key of a record does not fit the record",
                         "69 field=value of a record does not fit the record",
                         "75 field=headers of a record do not fit the record",

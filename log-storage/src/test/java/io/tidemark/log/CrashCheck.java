@@ -46,7 +46,7 @@ final class CrashCheck {
 
     /** Recovers an image, compares it with what was promised, goes on, and looks again. */
     static void check(CrashScript script, Image image) throws IOException {
-        final String what = image.what() + ", folder=" + image.directory();
+        final String what = image.what() + ", directory=" + image.directory();
         final List<String> first;
         try (LogStore store = CrashScript.open(image.directory(), image.fileSystem(1))) {
             final boolean wasClean = store.wasCleanlyStopped();
@@ -209,7 +209,7 @@ final class CrashCheck {
                     !image.disk().isDirectory(path)
                             || name.equals(CrashScript.PARTITION.toString())
                             || (isEmpty && name.endsWith("-stray")),
-                    () -> what + ", folder=" + name);
+                    () -> what + ", directory=" + name);
         }
         final String names =
                 Directories.describe(image.disk(), image.directory().resolve(CrashScript.PARTITION.toString()));

@@ -169,7 +169,7 @@ class DurabilityTest {
                 assertThrows(StorageException.class, () -> append(log, 0, value(4)));
                 for (int i = 5; i < 10; i++) {
                     final StorageException error = assertThrows(StorageException.class, () -> append(log, 0, "later"));
-                    assertTrue(String.valueOf(error.getMessage()).contains("takes nothing more"), error.getMessage());
+                    assertTrue(String.valueOf(error.getMessage()).contains("rejects writes"), error.getMessage());
                 }
                 assertTrue(log.isFailed());
                 assertThrows(StorageException.class, log::flush);
@@ -462,7 +462,7 @@ class DurabilityTest {
                 assertThrows(StorageException.class, () -> store.openLog(ORDERS, TOPIC, config));
             } catch (final StorageException e) {
                 // The store may say so too, when it is opened or closed.
-                assertTrue(String.valueOf(e.getMessage()).contains("folder="), e.getMessage());
+                assertTrue(String.valueOf(e.getMessage()).contains("directory="), e.getMessage());
             }
             assertFalse(Files.exists(folder.resolve("tidemark.clean-stop")));
         }

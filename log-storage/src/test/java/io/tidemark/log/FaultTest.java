@@ -177,7 +177,7 @@ class FaultTest {
             TestBatches.append(log, 0, "a");
             fileSystem.failNth(Call.FORCE, named(".log"), 1, new IOException("Input/output error"));
             final StorageException error = assertThrows(StorageException.class, log::flush);
-            assertTrue(String.valueOf(error.getMessage()).contains("log cannot be forced"), error.getMessage());
+            assertTrue(String.valueOf(error.getMessage()).contains("log cannot be flushed"), error.getMessage());
             assertThrows(StorageException.class, log::flush);
             assertThrows(StorageException.class, () -> log.truncateTo(0));
             assertThrows(StorageException.class, () -> log.truncateFullyAndStartAt(0));

@@ -56,7 +56,7 @@ class JvmFlagsTest {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertTrue(store.existing().isEmpty());
             final String text = run(flags);
-            assertTrue(text.contains("data folder is in use"), text);
+            assertTrue(text.contains("data directory is in use"), text);
         }
         final String text = run(flags);
         assertTrue(text.contains("opened []"), text);

@@ -197,7 +197,7 @@ class RecoveryTest {
         final Path first = copy.resolve("log-0").resolve(FIRST + ".log");
         overwrite(first, 1000, new byte[] {1, 2, 3});
         final CorruptLogException error = assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
-        assertTrue(String.valueOf(error.getMessage()).contains("in front of other records"), error.getMessage());
+        assertTrue(String.valueOf(error.getMessage()).contains("followed by other records"), error.getMessage());
     }
 
     // ST-05: a recovery point beyond the end of a log that ends cleanly is clamped, for the next start too: what is

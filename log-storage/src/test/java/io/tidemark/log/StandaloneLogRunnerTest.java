@@ -61,7 +61,7 @@ class StandaloneLogRunnerTest {
                 disk,
                 SystemEpochClock.INSTANCE,
                 SystemNanoClock.INSTANCE);
-        final Log log = StandaloneLogRunner.openAlone(
+        final Log log = StandaloneLogRunner.openStandalone(
                 store, LogConfig.builder().segmentBytes(1 << 20).build(), true);
         log.append(new byte[10]);
         disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new OutOfMemoryError("injected"));

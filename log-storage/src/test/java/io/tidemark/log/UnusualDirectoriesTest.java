@@ -214,9 +214,7 @@ class UnusualDirectoriesTest {
             final StorageException rejected = assertThrows(
                     StorageException.class,
                     () -> store.openLog(new TopicPartition("orders", 0), new UUID(2, 2), LogConfig.defaults()));
-            assertTrue(
-                    String.valueOf(rejected.getMessage()).contains("whose name differs in case"),
-                    rejected.getMessage());
+            assertTrue(String.valueOf(rejected.getMessage()).contains("differs in case only"), rejected.getMessage());
             TestBatches.append(log, 1, "b");
             assertEquals(List.of("0@1=a", "1@1=b"), TestBatches.records(log, 0));
         }

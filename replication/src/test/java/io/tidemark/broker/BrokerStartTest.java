@@ -88,7 +88,7 @@ class BrokerStartTest {
         try (Broker running = Broker.start(config(1).build(), client)) {
             String text = rejection(config(1));
 
-            assertTrue(text.contains("data folder is in use: folder=" + root.resolve("broker-1")), text);
+            assertTrue(text.contains("data directory is in use: directory=" + root.resolve("broker-1")), text);
             assertEquals(1, running.brokerId());
         }
     }

@@ -83,7 +83,8 @@ class LogRecoverCommandTest {
 
         assertEquals(1, run.exitCode(), run.describe());
         assertTrue(
-                run.out().contains("orders-1 DAMAGED: damage below the recovery point: file=" + file), run.describe());
+                run.out().contains("orders-1 DAMAGED: corruption below the recovery point: file=" + file),
+                run.describe());
         assertTrue(run.out().endsWith("total logs=2 clean=0 recovered=1 damaged=1\n"), run.describe());
         assertEquals(size, Files.size(file));
     }
@@ -123,7 +124,7 @@ class LogRecoverCommandTest {
             CommandRun run = CommandRun.of("log", "recover", root.toString());
 
             assertEquals(1, run.exitCode(), run.describe());
-            assertTrue(run.err().contains("data folder is in use"), run.describe());
+            assertTrue(run.err().contains("data directory is in use"), run.describe());
             assertTrue(store.existing().isEmpty());
         }
     }

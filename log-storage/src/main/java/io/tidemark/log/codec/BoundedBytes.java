@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 
-/** Bytes that grow up to a limit. Owned by one thread. */
+/** Bytes that grow up to a limit. Not thread-safe. */
 final class BoundedBytes {
     private static final int LEAST = 4096;
 
@@ -12,29 +12,14 @@ final class BoundedBytes {
     private byte[] bytes = new byte[0];
     private int length;
 
-    /**
-     * No bytes.
-     *
-     * @param bytesMax most bytes
-     */
     BoundedBytes(int bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /**
-     * Most bytes.
-     *
-     * @return the limit
-     */
     int bytesMax() {
         return bytesMax;
     }
 
-    /**
-     * Begins anew.
-     *
-     * @param retainedMax most bytes of memory to be kept
-     */
     void clear(int retainedMax) {
         length = 0;
         if (bytes.length > retainedMax) {
@@ -42,16 +27,10 @@ final class BoundedBytes {
         }
     }
 
-    /**
-     * Makes room behind the bytes that are there.
-     *
-     * @param more number of bytes
-     * @throws IOException when the limit forbids it
-     */
     void reserve(int more) throws IOException {
         if (more > bytesMax - length) {
-            throw new IOException("records take more than they may: decompressedBytes=" + (length + (long) more)
-                    + ", decompressedBytesMax=" + bytesMax);
+            throw new IOException("decompressed records exceed the size limit: decompressedBytes="
+                    + (length + (long) more) + ", decompressedBytesMax=" + bytesMax);
         }
         if (more > bytes.length - length) {
             final long grown = Math.max(LEAST, Math.max(length + (long) more, 2L * bytes.length));
@@ -59,39 +38,19 @@ final class BoundedBytes {
         }
     }
 
-    /**
-     * The memory; it changes with {@link #reserve}.
-     *
-     * @return the bytes and the room behind them
-     */
+    /** The memory; it changes with {@link #reserve}. */
     byte[] array() {
         return bytes;
     }
 
-    /**
-     * The number of bytes that are there.
-     *
-     * @return a count
-     */
     int length() {
         return length;
     }
 
-    /**
-     * Counts bytes that were put into the room behind.
-     *
-     * @param count number of bytes
-     */
     void added(int count) {
         length += count;
     }
 
-    /**
-     * Reads a stream to its end.
-     *
-     * @param stream to read
-     * @throws IOException when it cannot be read, or holds more than the limit allows
-     */
     void readAll(InputStream stream) throws IOException {
         while (true) {
             if (length == bytes.length && length < bytesMax) {

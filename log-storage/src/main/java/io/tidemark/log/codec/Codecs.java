@@ -6,12 +6,7 @@ import io.tidemark.log.Compression;
 final class Codecs {
     private Codecs() {}
 
-    /**
-     * The codec; a class of its library is not touched before it is used.
-     *
-     * @param compression not {@link Compression#NONE}
-     * @return a new object
-     */
+    /** The codec; a class of its library is not touched before it is used. */
     static Codec of(Compression compression) {
         return switch (compression) {
             case NONE -> throw new IllegalArgumentException("nothing is compressed; there is no codec for it");

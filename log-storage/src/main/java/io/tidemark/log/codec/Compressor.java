@@ -5,7 +5,7 @@ import io.tidemark.log.MissingCodecException;
 import java.io.IOException;
 import org.agrona.MutableDirectBuffer;
 
-/** Compresses the records of batches. Keeps memory of about twice the largest batch. Owned by one thread. */
+/** Compresses the records of batches. Keeps memory of about twice the largest batch. Not thread-safe. */
 public final class Compressor {
     private static final int PROBE_BYTES = 64;
 
@@ -14,17 +14,11 @@ public final class Compressor {
     private byte[] plain = new byte[0];
     private byte[] packed = new byte[0];
 
-    /**
-     * A compressor.
-     *
-     * @param compression not {@link Compression#NONE}
-     * @throws MissingCodecException when the codec's library is not there
-     */
     public Compressor(Compression compression) {
         this.compression = compression;
         try {
             codec = Codecs.of(compression);
-            // A missing library shows when it is used, and not later than now.
+            // Fail early if the library is missing.
             codec.compress(new byte[1], 1, new byte[PROBE_BYTES], PROBE_BYTES);
         } catch (final IOException e) {
             throw new IllegalStateException("codec does not work: codec=" + compression.label(), e);
@@ -33,23 +27,11 @@ public final class Compressor {
         }
     }
 
-    /**
-     * How it compresses.
-     *
-     * @return as given
-     */
     public Compression compression() {
         return compression;
     }
 
-    /**
-     * Puts compressed bytes in the place of bytes, if they are fewer.
-     *
-     * @param buffer that holds the bytes
-     * @param index of the first byte
-     * @param length number of bytes
-     * @return the new number of bytes, smaller than {@code length}; or {@code length} when nothing was changed
-     */
+    /** Compresses in place and returns the new length, or changes nothing if the result would not be smaller. */
     public int compress(MutableDirectBuffer buffer, int index, int length) {
         if (plain.length < length) {
             plain = new byte[length];

@@ -10,9 +10,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the records of compressed batches into memory of its own. The compressed bytes are copied first: a library's
- * native code must not touch a mapped file, whose pages may be gone. What hostile bytes can make it reserve is bounded.
- * Owned by one thread.
+ * Decompresses records into bounded memory. The input is copied first, because a fault on a mapped page in native code
+ * would crash the JVM. Not thread-safe.
  */
 public final class Decompressor {
     private final int retainedMax;
@@ -21,27 +20,12 @@ public final class Decompressor {
     private final @Nullable Codec[] codecs = new Codec[BatchDescriptor.COMPRESSION_MAX + 1];
     private byte[] packed = new byte[0];
 
-    /**
-     * A decompressor.
-     *
-     * @param retainedMax most bytes of memory that are kept from one batch to the next
-     * @param bytesMax most bytes of a batch's records
-     */
     public Decompressor(int retainedMax, int bytesMax) {
         this.retainedMax = retainedMax;
         records = new BoundedBytes(bytesMax);
     }
 
-    /**
-     * Opens the records of a batch.
-     *
-     * @param batch that holds it, may be a mapped file
-     * @param index where it begins
-     * @param size of it in bytes; the header was checked
-     * @return number of bytes of the records; they begin at 0 in {@link #buffer()}
-     * @throws MissingCodecException when the codec's library is not there
-     * @throws InvalidBatchException when the bytes are not of the codec or would take too much
-     */
+    /** Decompresses a batch with a validated header into {@link #buffer()} and returns the length. */
     public int open(DirectBuffer batch, int index, int size) {
         final int id = BatchDescriptor.codec(batch, index);
         final Compression compression = Compression.ofId(id);
@@ -59,7 +43,7 @@ public final class Decompressor {
             }
             codec.decompress(packed, length, records);
         } catch (final IOException | RuntimeException e) {
-            // Libraries meet hostile bytes with exceptions of many types, unchecked ones too.
+            // Codecs throw many exception types on malformed input, including unchecked ones.
             throw rejected(batch, index, compression, e);
         } catch (final LinkageError e) {
             throw new MissingCodecException(compression, e);
@@ -73,16 +57,11 @@ public final class Decompressor {
         final InvalidBatchException rejected = new InvalidBatchException(
                 "records cannot be decompressed: field=records, codec=" + compression.label() + ", baseOffset="
                         + BatchDescriptor.baseOffset(batch, index) + ", index=" + index + ", problem="
-                        + cause.getMessage() + "; the batch was built wrongly or is damaged");
+                        + cause.getMessage() + "; the batch is malformed or corrupt");
         rejected.initCause(cause);
         return rejected;
     }
 
-    /**
-     * What came out last.
-     *
-     * @return a view that changes with the next batch
-     */
     public DirectBuffer buffer() {
         return view;
     }

@@ -3,18 +3,12 @@ package io.tidemark.log.codec;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A stream into an array that does not grow; what does not fit is dropped and remembered. Owned by one thread. */
+/** A stream into an array that does not grow; what does not fit is dropped and remembered. Not thread-safe. */
 final class FixedOutput extends OutputStream {
     private final byte[] to;
     private final int room;
     private long length;
 
-    /**
-     * A stream to the beginning of an array.
-     *
-     * @param to takes the bytes
-     * @param room most bytes
-     */
     FixedOutput(byte[] to, int room) {
         this.to = to;
         this.room = room;
@@ -37,7 +31,7 @@ final class FixedOutput extends OutputStream {
     }
 
     /**
-     * The number of bytes written.
+     * Returns the number of bytes written.
      *
      * @return a count, or {@link Codec#NO_ROOM}
      */

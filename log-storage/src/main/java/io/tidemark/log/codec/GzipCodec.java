@@ -11,9 +11,6 @@ import java.util.zip.GZIPOutputStream;
 final class GzipCodec implements Codec {
     private static final int CHUNK = 8192;
 
-    /** The codec. */
-    GzipCodec() {}
-
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
         final FixedOutput target = new FixedOutput(to, room);

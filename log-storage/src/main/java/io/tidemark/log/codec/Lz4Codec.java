@@ -10,9 +10,6 @@ import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
 
 /** LZ4 frames of independent blocks of 64 KiB without content checksum, as Kafka's producer writes them. */
 final class Lz4Codec implements Codec {
-    /** The codec. */
-    Lz4Codec() {}
-
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
         final FixedOutput target = new FixedOutput(to, room);

@@ -16,9 +16,6 @@ final class SnappyCodec implements Codec {
     private static final int HEADER = 16;
     private static final int BLOCK = 32 * 1024;
 
-    /** The codec. */
-    SnappyCodec() {}
-
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
         if (room < HEADER) {

@@ -12,9 +12,6 @@ final class ZstdCodec implements Codec {
     private static final int LEVEL = 3;
     private static final int GUESS = 4;
 
-    /** The codec. */
-    ZstdCodec() {}
-
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
         return (int) result(() -> Zstd.compressByteArray(to, 0, room, from, 0, length, LEVEL));
@@ -43,11 +40,6 @@ final class ZstdCodec implements Codec {
 
     /** A call of the library. */
     private interface Call {
-        /**
-         * Does it.
-         *
-         * @return number of bytes, or a code of the library
-         */
         long run();
     }
 

@@ -1,7 +1,8 @@
 /**
- * Compresses and opens the records of a batch. Each library is named by one class only, and is needed only when a batch
- * of its codec comes by. Entry classes: {@code Compressor} and {@code Decompressor}. No thread of its own; each object
- * is owned by one.
+ * Compresses and decompresses records; start at {@code Compressor} and {@code Decompressor}. Each library is referenced
+ * by one class and loaded on first use. Not thread-safe.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.log.codec;

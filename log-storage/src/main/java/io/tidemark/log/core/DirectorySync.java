@@ -9,10 +9,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Knows whether the entries of a log's folder are durable. Segments that a roll makes are entered lazily, by the next
- * flush; but never is a second one made while the first may still vanish: a power failure that keeps the later file and
- * loses the earlier one would leave a log with its beginning missing, which nobody could tell from one that was deleted
- * up to there. Any thread; the monitor is held while the folder is forced.
+ * Tracks whether a log directory's entries are durable. A rolled segment is synced lazily, but always before the next
+ * one is created: losing only the earlier file in a power failure would be indistinguishable from retention.
+ * Thread-safe; the monitor is held during the fsync.
  */
 public final class DirectorySync {
     private final FileSystem fileSystem;
@@ -22,36 +21,30 @@ public final class DirectorySync {
     private volatile long changes;
     private volatile long synced;
 
-    /**
-     * The entries of a folder.
-     *
-     * @param fileSystem that holds it
-     * @param directory the folder
-     */
     DirectorySync(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
         this.directory = directory;
     }
 
-    /** Says that the folder was just made, so that it may vanish as a whole. */
+    /** Records that the directory itself is new and not yet durable. */
     public synchronized void created() {
         isNew = true;
         changes++;
     }
 
-    /** Says that a process before this one made the folder, and may have failed to make it durable. */
+    /** Records that an earlier process created the directory and may not have synced it. */
     public synchronized void doubted() {
         isDoubtful = true;
         created();
     }
 
-    /** Says that an entry was made. Before what depends on it is shown to others. */
+    /** Records a new entry. Call before publishing anything that depends on it. */
     synchronized void changed() {
         changes++;
     }
 
     /**
-     * Whether entries may vanish.
+     * Returns whether entries may vanish.
      *
      * @return false when all are durable
      */
@@ -59,11 +52,6 @@ public final class DirectorySync {
         return synced != changes;
     }
 
-    /**
-     * Makes all entries durable that may vanish.
-     *
-     * @throws IOException when they may not be durable
-     */
     public synchronized void sync() throws IOException {
         if (!isPending()) {
             return;
@@ -71,7 +59,7 @@ public final class DirectorySync {
         final Path metadata = directory.resolve(PartitionMetadata.FILE_NAME);
         final String content = isDoubtful ? SmallFile.read(fileSystem, metadata) : null;
         if (content != null) {
-            // Not by another force: after one that failed it would say that all is well (D-05).
+            // Rewritten, because repeating a failed fsync can falsely succeed (D-05).
             SmallFile.replace(fileSystem, metadata, content);
         } else if (isNew) {
             try (FileHandle file = fileSystem.open(metadata, OpenMode.WRITE)) {

@@ -7,9 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Says that a write or force of a log failed. After a failed force the system may take pages for clean that are not on
- * the disk, and a later force of the same file succeeds without writing them, in later processes too, as long as the
- * page cache lives. So the next start writes everything anew that is not known to be on the disk. Source: Rebello et
+ * Records that a write or fsync failed. The kernel may then mark unwritten pages clean, so that later fsyncs falsely
+ * succeed, even in another process. The next start therefore rewrites all data not known to be durable. See Rebello et
  * al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020.
  */
 public final class FailureMarker {
@@ -17,45 +16,30 @@ public final class FailureMarker {
 
     private FailureMarker() {}
 
-    private static Path path(SegmentDirectory folder) {
-        return folder.directory().resolve(NAME);
+    private static Path path(SegmentDirectory logDir) {
+        return logDir.directory().resolve(NAME);
     }
 
-    /**
-     * Leaves the mark, if the disk lets us: it has just failed.
-     *
-     * @param folder of the log
-     */
-    static void write(SegmentDirectory folder) {
+    /** Writes the marker on a best-effort basis. */
+    static void write(SegmentDirectory logDir) {
         try {
-            folder.fileSystem().open(path(folder), OpenMode.CREATE).close();
-            folder.fileSystem().syncDirectory(folder.directory());
+            logDir.fileSystem().open(path(logDir), OpenMode.CREATE).close();
+            logDir.fileSystem().syncDirectory(logDir.directory());
         } catch (final IOException e) {
-            // Nothing can be promised of a disk that fails. The clean-stop marker is not written either way.
+            // Best effort on a failing disk. No clean shutdown marker is written in either case.
             return;
         }
     }
 
-    /**
-     * Whether the mark is there.
-     *
-     * @param folder of the log
-     * @return true when the last run saw a failure
-     */
-    public static boolean exists(SegmentDirectory folder) {
-        return folder.fileSystem().exists(path(folder));
+    public static boolean exists(SegmentDirectory logDir) {
+        return logDir.fileSystem().exists(path(logDir));
     }
 
-    /**
-     * Removes the mark durably: everything is on the disk now.
-     *
-     * @param folder of the log
-     * @throws IOException when it may come back
-     */
-    public static void remove(SegmentDirectory folder) throws IOException {
-        final FileSystem fileSystem = folder.fileSystem();
-        if (fileSystem.delete(path(folder))) {
-            fileSystem.syncDirectory(folder.directory());
+    /** Removes the marker durably: everything is on the disk now. */
+    public static void remove(SegmentDirectory logDir) throws IOException {
+        final FileSystem fileSystem = logDir.fileSystem();
+        if (fileSystem.delete(path(logDir))) {
+            fileSystem.syncDirectory(logDir.directory());
         }
     }
 }

@@ -27,9 +27,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks batches and stores them at the end of a log. Every check comes before the first stored byte. The order of the
- * stores is: bytes, read back, index, size of the segment, end of the log; each of the last three is a release store
- * that a reader's acquire load pairs with. Owned by the log's owner thread.
+ * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
+ * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only.
  */
 public final class LogAppender {
     private static final int RETAINED_BYTES_MAX = 64 << 10;
@@ -43,37 +42,30 @@ public final class LogAppender {
     private final boolean isGathering;
     private final long timestampDifferenceMaxMs;
     private boolean isHeld;
-    /** End of the log with what was gathered; {@link Log#NO_OFFSET} when nothing was. */
+    /** The log end including buffered batches; {@link Log#NO_OFFSET} if there are none. */
     private long gatheredEnd = Log.NO_OFFSET;
 
-    /**
-     * The appender of a log.
-     *
-     * @param state of the log
-     */
     public LogAppender(LogState state) {
         this.state = state;
         isGathering = state.config().durability() == LogDurability.FSYNCED;
         timestampDifferenceMaxMs = state.config().timestampDifferenceMax().toMillis();
     }
 
-    /** The end of the log for who appends. */
     private long end() {
         return gatheredEnd == Log.NO_OFFSET ? state.view().endOffset() : gatheredEnd;
     }
 
-    /** Lets what is appended from now on wait for {@link #release}, if the log gathers. */
+    /** Buffers appends until {@link #release}, if the durability mode supports it. */
     public void hold() {
         isHeld = isGathering;
     }
 
-    /** Writes what was gathered. */
     public void release() {
         isHeld = false;
         settle();
     }
 
-    /** Writes what was gathered, if anything was, before something else is done with the log's end. */
+    /** Writes any buffered batches. Call before any other change to the log end. */
     public void settle() {
         final SegmentWriter writer = state.writer();
         if (gatheredEnd == Log.NO_OFFSET || writer == null) {
@@ -85,7 +77,7 @@ public final class LogAppender {
         try {
             writer.writeGathered();
         } catch (final IOException e) {
-            // Some of it may be in the file, so a full disk is a failure too: recovery cuts it.
+            // The write may be partial, so even a full disk fails the log. Recovery truncates it.
             throw state.fail("batches cannot be written", e);
         }
         state.view().publishEnd(gatheredEnd);
@@ -93,15 +85,6 @@ public final class LogAppender {
         gatheredEnd = Log.NO_OFFSET;
     }
 
-    /**
-     * Appends one batch and gives it offset and epoch.
-     *
-     * @param batch that holds it
-     * @param index where it begins
-     * @param length of it
-     * @param leaderEpoch to be given to it
-     * @return its base offset
-     */
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
         state.requireWritable();
         BatchDefect defect = checked(batch, index, length);
@@ -137,7 +120,7 @@ public final class LogAppender {
         return Math.max(timestamp, nowMs) - Math.min(timestamp, nowMs) > timestampDifferenceMaxMs;
     }
 
-    /** Whatever the codec, no batch gets into the log as its first copy whose records a reader could not walk. */
+    /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
     private BatchDefect checkRecords(DirectBuffer batch, int index, int length) {
         if (BatchDescriptor.codec(batch, index) == 0) {
             return BatchValidator.checkRecords(
@@ -152,15 +135,6 @@ public final class LogAppender {
         return BatchValidator.checkRecords(batch, index, opener.buffer(), 0, bytes, record);
     }
 
-    /**
-     * Appends batches that carry offsets and epochs of a leader.
-     *
-     * @param batches whole batches
-     * @param index of the first
-     * @param length of all
-     * @param maxEpoch greatest epoch allowed
-     * @return the new end of the log
-     */
     public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
         state.requireWritable();
         int at = index;
@@ -177,7 +151,7 @@ public final class LogAppender {
             final long baseOffset = BatchDescriptor.baseOffset(batches, at);
             final int epoch = BatchDescriptor.leaderEpoch(batches, at);
             if (epoch < state.epochs().latest()) {
-                // An epoch that this replica led without writing a record binds nobody; only records order epochs.
+                // Discard epochs in which this replica led but wrote nothing; only records constrain the epoch order.
                 state.changeEpochs(epochs -> epochs.truncatedTo(end));
             }
             final int latest = state.epochs().latest();
@@ -219,16 +193,11 @@ public final class LogAppender {
         return defect.isCorruption() ? new CorruptBatchException(message) : new InvalidBatchException(message);
     }
 
-    /**
-     * Begins an epoch at the end of the log, in memory.
-     *
-     * @param leaderEpoch that begins; nothing happens when it is the latest one
-     */
     public void startEpoch(int leaderEpoch) {
         final int latest = state.epochs().latest();
         if (leaderEpoch < 0 || leaderEpoch < latest) {
-            throw new IllegalArgumentException("leader epoch went back: log=" + state.partition() + ", leaderEpoch="
-                    + leaderEpoch + ", latestEpoch=" + latest + "; only a newer leader may append");
+            throw new IllegalArgumentException("leader epoch is below the latest epoch: log=" + state.partition()
+                    + ", leaderEpoch=" + leaderEpoch + ", latestEpoch=" + latest + "; only a newer leader may append");
         }
         if (leaderEpoch > latest) {
             final long end = end();
@@ -247,7 +216,7 @@ public final class LogAppender {
                             batch, index, length, state.storeClock().wallClock().time(), checksum)
                     : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
-                throw state.fail("mapped memory does not hold what was stored into it", null);
+                throw state.fail("write to mapped memory failed verification", null);
             }
             writer.publish(lastOffset, length);
             if (!writer.gathers(length)) {
@@ -264,7 +233,7 @@ public final class LogAppender {
         } catch (final IOException | CorruptLogException e) {
             throw state.fail("batch cannot be appended", e);
         } catch (final InternalError e) {
-            // The page behind the mapping cannot be had. The JVM may throw this later than the access.
+            // A mapped page is inaccessible. The JVM may throw this some time after the access.
             throw state.fail("mapped memory cannot be accessed", e);
         }
     }
@@ -298,15 +267,14 @@ public final class LogAppender {
     }
 
     /**
-     * Goes on in a new segment. It is made complete, with room for the batch, before the old one is touched: when the
-     * disk is full, nothing has happened. The old tail is cut at once, so that recovery may take an uncut file in front
-     * of another one for a sign that data was lost.
+     * Rolls to a new segment, allocating it first so that a full disk changes nothing. The old segment is trimmed
+     * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
      */
     private SegmentWriter roll(SegmentWriter old, int length, long baseOffset) throws IOException {
         final Segment segment = Segment.empty(state.files(), baseOffset);
         final FileSystem fileSystem = state.files().fileSystem();
         SegmentWriter writer = null;
-        // Maintenance has done this long ago, unless it is behind by a segment or this is the log's first roll.
+        // Usually a no-op, unless maintenance is a segment behind or this is the first roll.
         state.directorySync().sync();
         try {
             fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
@@ -324,7 +292,7 @@ public final class LogAppender {
             isOldStopped = true;
         } finally {
             if (!isOldStopped) {
-                // The log fails, and knows nothing of this segment: nobody else would close it.
+                // The segment is not in the view yet, so closing the failed log would leak it.
                 segment.retire();
             }
         }
@@ -334,11 +302,6 @@ public final class LogAppender {
         return writer;
     }
 
-    /**
-     * Does what maintenance asked for.
-     *
-     * @return the number of things done
-     */
     public int doDueWork() {
         final boolean mustRoll = state.isRollRequested();
         final boolean mustPark = state.isParkRequested();
@@ -354,11 +317,11 @@ public final class LogAppender {
             // Nothing happened; maintenance will ask again.
             return 0;
         } catch (final IOException e) {
-            throw state.fail("active segment cannot be let go", e);
+            throw state.fail("active segment cannot be released", e);
         }
     }
 
-    /** Gives the mapping back, and lets maintenance close the file; the next append takes both again. */
+    /** Releases the mapping so that maintenance can close the file. The next append reopens both. */
     private int park() throws IOException {
         final SegmentWriter writer = state.writer();
         if (writer == null || state.flushedOffset() < state.view().endOffset()) {
@@ -371,7 +334,7 @@ public final class LogAppender {
         return 1;
     }
 
-    /** Goes on in a new segment without appending: it gets its blocks with its first batch. */
+    /** Rolls without preallocating; the first batch allocates the blocks. */
     private int rollIdle() throws IOException {
         final LogView view = state.view();
         final Segment active = view.active();

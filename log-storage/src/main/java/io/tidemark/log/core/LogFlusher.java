@@ -8,11 +8,11 @@ import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
 
 /**
- * Makes a log durable and does what need not be done by the appender: preallocation, sealing of rolled segments, the
- * history's file, files whose leases were given back. Any thread; forcing is done under the log's flush lock.
+ * Flushes a log and does its background I/O: preallocation, sealing, the epoch checkpoint and deferred cleanup.
+ * Thread-safe; fsyncs run under the flush lock.
  */
 public final class LogFlusher {
-    /** Time between two attempts to write files that a full disk did not take. */
+    /** Retry interval for writes that failed on a full disk. */
     private static final long RETRY_MS = 1_000;
 
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -21,20 +21,11 @@ public final class LogFlusher {
     private long unforcedSinceMs = UNKNOWN;
     private long derivedDueMs = UNKNOWN;
 
-    /**
-     * The flusher of a log.
-     *
-     * @param state of the log
-     */
     public LogFlusher(LogState state) {
         this.state = state;
     }
 
-    /**
-     * Forces the log up to an offset at least. Who waits for the lock while another one forces finds its own part done.
-     *
-     * @param upToOffset exclusive
-     */
+    /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
     public void flush(long upToOffset) {
         final long end = state.view().endOffset();
         if (upToOffset > end) {
@@ -50,30 +41,27 @@ public final class LogFlusher {
             try {
                 forceUpTo(upToOffset);
             } catch (final IOException | InternalError e) {
-                throw state.fail("log cannot be forced to the disk", e);
+                throw state.fail("log cannot be flushed to disk", e);
             }
         }
     }
 
-    /**
-     * Forces the log up to its end, whatever its owner does meanwhile: the end is read where nothing can be truncated.
-     */
+    /** Flushes to the log end, which is read under the lock to exclude truncation. */
     public void flush() {
         synchronized (state.flushLock()) {
             state.requireWritable();
             try {
                 forceUpTo(state.view().endOffset());
             } catch (final IOException | InternalError e) {
-                throw state.fail("log cannot be forced to the disk", e);
+                throw state.fail("log cannot be flushed to disk", e);
             }
         }
     }
 
     /**
-     * Forces the log up to an offset at least. The caller holds the flush lock.
+     * Flushes the log up to an offset at least. The caller holds the flush lock.
      *
      * @param upToOffset exclusive
-     * @throws IOException when the disk failed
      */
     void forceUpTo(long upToOffset) throws IOException {
         if (upToOffset > state.flushedOffset()) {
@@ -82,15 +70,15 @@ public final class LogFlusher {
     }
 
     private int force(boolean closedOnly) throws IOException {
-        // The end first: a view taken after it has all segments below it, one taken before may lack the last.
+        // Read the end first: only a later view is sure to contain all segments below it.
         final long end = state.view().endOffset();
         final LogView view = state.view();
         final long target = closedOnly ? Math.min(end, view.active().baseOffset()) : end;
         final long from = state.flushedOffset();
         int forced = 0;
         if (target > from || closedOnly) {
-            // A segment is cut when the next one begins, maybe after all of it was forced. An uncut one in
-            // front of another looks to recovery like a loss, so that the cut must be as durable as what follows it.
+            // A roll may trim an already flushed segment. Recovery treats an untrimmed non-final segment as data loss,
+            // so the trim must be flushed too.
             int first = view.floor(from);
             while (first > 0 && !view.segment(first - 1).isSealed()) {
                 first--;
@@ -103,23 +91,17 @@ public final class LogFlusher {
                 }
             }
         }
-        // A change is noted before the view that needs it is published, so it is looked at after the view.
+        // Directory changes are recorded before the view is published, so check them after reading the view.
         state.directorySync().sync();
         state.setFlushedOffset(Math.max(from, target));
         if (!closedOnly && state.writer() == null) {
-            // Nobody appends, and everything is forced: the file need not stay open.
+            // There is no writer and everything is flushed.
             view.active().closeIfIdle();
         }
         return forced;
     }
 
-    /**
-     * One duty cycle of the maintenance thread.
-     *
-     * @param nowMs the time
-     * @return the number of things done
-     * @throws IOException when the disk failed
-     */
+    /** One cycle of the maintenance thread. */
     public int maintain(long nowMs) throws IOException {
         if (state.isClosed() || state.isFailed()) {
             return 0;
@@ -127,10 +109,7 @@ public final class LogFlusher {
         return preallocate() + flushDue(nowMs) + closeParked() + writeDerived(nowMs);
     }
 
-    /**
-     * Writes what says nothing that the batches do not: indexes and the history of epochs. When the disk is full, the
-     * log goes on without, and it is tried again after a while.
-     */
+    /** Writes the indexes and epoch history. They can be rebuilt, so a full disk only causes a later retry. */
     private int writeDerived(long nowMs) throws IOException {
         if (nowMs < derivedDueMs || (!mustSeal(state.view()) && state.storedEpochs() == state.epochs())) {
             return 0;
@@ -139,9 +118,9 @@ public final class LogFlusher {
             if (state.isClosed() || state.isFailed()) {
                 return 0;
             }
-            // Taken before the force: what the owner rolls meanwhile is not forced, and must not pass for it.
+            // Read before the fsync, so that a segment rolled concurrently is not considered flushed.
             final LogView view = state.view();
-            // Outside of the try: after a force that failed, for want of space too, nobody knows what is on the disk.
+            // Outside the try: any failed fsync must fail the log, even on a full disk.
             final int forced = mustSeal(view) ? force(true) : 0;
             try {
                 return forced + sealClosed(view) + storeEpochs();
@@ -171,12 +150,6 @@ public final class LogFlusher {
         }
     }
 
-    /**
-     * Closes the file of an active segment whose mapping the owner has given back.
-     *
-     * @return the number of things done
-     * @throws IOException when the disk failed
-     */
     int closeParked() throws IOException {
         if (!state.isParked()) {
             return 0;
@@ -196,7 +169,7 @@ public final class LogFlusher {
         try {
             return writer == null ? 0 : writer.preallocateAhead();
         } catch (final NoSpaceException e) {
-            // Not an error yet: there is room left in the extent before, and the append that needs more will say so.
+            // The current extent still has room; the append that needs more reports the error.
             return 0;
         } catch (final InternalError e) {
             throw new IOException("mapped memory cannot be accessed", e);
@@ -207,7 +180,7 @@ public final class LogFlusher {
         return view.segmentCount() > 1 && !view.segment(view.segmentCount() - 2).isSealed();
     }
 
-    /** Seals what was forced, the oldest first, so that the ones left after a failure are the last of the log. */
+    /** Seals flushed segments oldest first, so that a failure leaves only the last ones unsealed. */
     private static int sealClosed(LogView view) throws IOException {
         final int last = view.segmentCount() - 1;
         int first = last;
@@ -230,12 +203,7 @@ public final class LogFlusher {
         return 1;
     }
 
-    /**
-     * Leaves the folder as Kafka's readers want it: no unused tails, everything forced, and all indexes there unless
-     * the disk is full. The caller holds the flush lock.
-     *
-     * @throws IOException when the disk failed
-     */
+    /** Trims and flushes all segments, and writes their indexes if there is space. Requires the flush lock. */
     public void finish() throws IOException {
         final SegmentWriter writer = state.writer();
         if (writer != null) {
@@ -251,17 +219,13 @@ public final class LogFlusher {
             view.active().seal();
             storeEpochs();
         } catch (final NoSpaceException e) {
-            // Every batch is on the disk. What is missing is built from them when the log is opened and read.
+            // All batches are durable. Missing derived files are rebuilt on demand.
         }
         state.cleanup().run(state.files().directory());
         state.files().fileSystem().syncDirectory(state.files().directory());
     }
 
-    /**
-     * Gives all mappings and files back; leases go on.
-     *
-     * @throws IOException when a file cannot be closed
-     */
+    /** Releases all mappings and files; leases remain valid. */
     void retireAll() throws IOException {
         final SegmentWriter writer = state.writer();
         if (writer != null) {
@@ -270,7 +234,7 @@ public final class LogFlusher {
         final LogView view = state.view();
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
-            // The log may be opened again in this process, and cut, while they are still held.
+            // This process may reopen and truncate the log while leases are still held.
             state.cleanup().leased(segment.path(), segment.retire());
         }
     }

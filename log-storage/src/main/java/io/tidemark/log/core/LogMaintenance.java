@@ -7,10 +7,7 @@ import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the store's maintenance does with one log, beside its owner and its readers. The maintenance thread, except
- * where a method says otherwise.
- */
+/** The maintenance operations on one log. Maintenance thread only, unless stated otherwise. */
 public final class LogMaintenance {
     private final Log log;
     private final LogState state;
@@ -41,13 +38,6 @@ public final class LogMaintenance {
         return Internals.get().maintenance(log);
     }
 
-    /**
-     * One duty cycle for this log.
-     *
-     * @param nowMs the time, on the store's clock
-     * @return the number of things done
-     * @throws IOException when the disk failed
-     */
     public int run(long nowMs) throws IOException {
         if (state.isFailed() && !isMarked) {
             isMarked = true;
@@ -60,11 +50,6 @@ public final class LogMaintenance {
         return flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
     }
 
-    /**
-     * Stops the log for good.
-     *
-     * @param cause what was caught
-     */
     public void fail(Throwable cause) {
         state.fail("maintenance failed", cause);
     }
@@ -78,48 +63,32 @@ public final class LogMaintenance {
                         state.failure());
     }
 
-    /**
-     * What is to be checked again from time to time.
-     *
-     * @return the closed segments
-     */
     public ClosedSegments closedSegments() {
         return closedSegments;
     }
 
     /**
-     * The log as the rules of retention want to see it.
+     * Returns the log as the rules of retention want to see it.
      *
-     * @param nowMs the time
-     * @return facts, good until this is called again
+     * @return facts, valid until this is called again
      */
     public LogFacts facts(long nowMs) {
         return retention.facts(nowMs);
     }
 
-    /**
-     * The rules of this log as they are now. Any thread.
-     *
-     * @return its rules
-     */
+    /** The rules of this log as they are now. Thread-safe. */
     public RetentionRules retentionRules() {
         return state.retentionRules();
     }
 
-    /**
-     * Changes the rules of this log, from the next look on. Any thread.
-     *
-     * @param rules that replace them
-     */
+    /** Changes the rules of this log, from the next check on. Thread-safe. */
     public void retentionRules(RetentionRules rules) {
         state.setRetentionRules(rules);
     }
 
     /**
-     * The number of truncations, to be noted before something is decided about the log. Waits for one that is under
-     * way: it is counted from its beginning, and until its end the log still shows what it takes away.
-     *
-     * @return a number that grows
+     * Returns the truncation count, to be read before a retention decision. Waits for a truncation in progress, which
+     * is already counted but not yet reflected in the view.
      */
     public long truncations() {
         synchronized (state.flushLock()) {
@@ -127,36 +96,19 @@ public final class LogMaintenance {
         }
     }
 
-    /**
-     * How a new start of this log is noted.
-     *
-     * @param startOffset that was decided
-     * @param truncations when it was decided
-     * @return the change
-     */
     public LogStartChange startChange(long startOffset, long truncations) {
         return new LogStartChange(state, startOffset, truncations);
     }
 
     /**
-     * Deletes what was decided, unless the log was truncated or closed meanwhile. The new start was noted durably.
-     *
-     * @param startOffset first offset to be kept
-     * @param truncations when it was decided
-     * @return the number of segments deleted
-     * @throws IOException when what was deleted may come back
+     * Deletes the selected segments, unless the log was truncated or closed meanwhile. The new start was recorded
+     * durably.
      */
     public int delete(long startOffset, long truncations) throws IOException {
         return retention.delete(startOffset, truncations);
     }
 
-    /**
-     * Lets the active segment be rolled if it is due: by the caller when nobody owns the log, else by the owner.
-     *
-     * @param mustRoll whether it is due in any case
-     * @param nowMs the time
-     * @return the number of things done
-     */
+    /** Rolls the active segment if due, or asks the owner thread to if there is one. */
     public int rollIfDue(boolean mustRoll, long nowMs) {
         if (!mustRoll && !retention.isActiveDue(nowMs)) {
             return 0;
@@ -165,12 +117,7 @@ public final class LogMaintenance {
         return runOwnerWork();
     }
 
-    /**
-     * Lets the active segment's mapping and file be given back: by the caller when nobody owns the log, else by the
-     * owner. Blocks for a force.
-     *
-     * @return the number of things done
-     */
+    /** Unmaps and closes the active segment, or asks the owner thread to if there is one. Blocks on fsync. */
     public int park() {
         log.flush();
         state.setParkRequested(true);
@@ -185,7 +132,7 @@ public final class LogMaintenance {
     private int runOwnerWork() {
         final int[] work = {0};
         final boolean isDone = ownership.tryRun(() -> {
-            // Under the flush lock, because closing only waits for an owner who knows of it.
+            // The flush lock excludes a concurrent close.
             synchronized (state.flushLock()) {
                 work[0] = appender.doDueWork();
             }
@@ -197,7 +144,7 @@ public final class LogMaintenance {
     }
 
     /**
-     * Whether the active segment is mapped and open for appending.
+     * Returns whether the active segment is mapped and open for appending.
      *
      * @return false when the next append has to do that
      */
@@ -205,26 +152,18 @@ public final class LogMaintenance {
         return state.writer() != null;
     }
 
-    /**
-     * When something was last seen to have been appended.
-     *
-     * @return milliseconds on the store's clock, the least of all numbers when nothing was since the log was opened
-     */
+    /** Store time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
     public long changedMs() {
         return retention.changedMs();
     }
 
-    /**
-     * Whether the caller is the owner. Any thread.
-     *
-     * @return false when another thread is, or nobody
-     */
+    /** Thread-safe. */
     public boolean isOwnedByCaller() {
         return ownership.isOwnedByCaller();
     }
 
     /**
-     * Ends the log: makes it durable unless it failed, and gives files and mappings back. The caller holds the flush
+     * Ends the log: makes it durable unless it failed, and releases files and mappings. The caller holds the flush
      * lock, and has waited for the owner.
      *
      * @return what went wrong; null when nothing did
@@ -250,12 +189,7 @@ public final class LogMaintenance {
         return problem;
     }
 
-    /**
-     * Ends the log as the end of the process would: gives files and mappings back and does nothing else. Waits for the
-     * owner.
-     *
-     * @throws IOException when a file cannot be closed
-     */
+    /** Waits for the owner, then releases files and mappings without writing. */
     public void abandon() throws IOException {
         ownership.enterToClose();
         try {

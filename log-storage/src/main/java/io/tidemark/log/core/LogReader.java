@@ -18,19 +18,14 @@ import io.tidemark.log.segment.Segment;
 import org.agrona.DirectBuffer;
 
 /**
- * Reads of a log. A read works on one view and is thrown away when the log was truncated meanwhile, so that neither
- * half-written nor dead bytes are ever taken for damage. Any thread; no state, no garbage.
+ * Reads from one view of a log and discards the result after a concurrent truncation, so that stale bytes are never
+ * reported as corruption. Thread-safe and allocation-free.
  */
 public final class LogReader {
     private static final int WALK_BYTES = 1 << 20;
 
     private final LogState state;
 
-    /**
-     * The reader of a log.
-     *
-     * @param state of the log
-     */
     public LogReader(LogState state) {
         this.state = state;
     }
@@ -38,10 +33,6 @@ public final class LogReader {
     /**
      * Reads whole batches.
      *
-     * @param fromOffset that the first batch holds
-     * @param maxBytes of all batches, but at least one is read
-     * @param limitOffset above the last offset of the last batch
-     * @param into takes the lease
      * @return false when there is no such batch
      */
     public boolean read(long fromOffset, int maxBytes, long limitOffset, LogSlice into) {
@@ -56,7 +47,7 @@ public final class LogReader {
                 try {
                     isFound = readView(view, fromOffset, maxBytes, Math.min(limitOffset, end), into);
                 } catch (final StorageException e) {
-                    // Or the segment was taken away meanwhile, and its files with it.
+                    // The segment may instead have been removed concurrently.
                     corruption = e;
                 } catch (final InternalError e) {
                     into.close();
@@ -81,10 +72,7 @@ public final class LogReader {
         }
     }
 
-    /**
-     * Whether an answer still holds. What was found is good as long as nothing was truncated and the offset was not
-     * deleted; "nothing there" only if there is no newer view, which may have a segment that this one has not.
-     */
+    /** A hit is valid unless it was truncated or deleted. A miss is valid only if there is no newer view. */
     private boolean isCurrent(LogView view, long fromOffset, boolean isFound) {
         final LogView now = state.view();
         return now == view || (isFound && now.generation() == view.generation() && fromOffset >= now.startOffset());
@@ -122,16 +110,16 @@ public final class LogReader {
         return false;
     }
 
-    /** No checksum covers the offset of a batch: one that is too great looks like the end of what may be read. */
+    /** The checksum does not cover the base offset, and one that is too large would look like the read limit. */
     private static void requireBelow(long nextBase, Segment segment, DirectBuffer buffer, int at) {
         if (BatchDescriptor.lastOffset(buffer, at) >= nextBase) {
             throw new CorruptLogException("batch reaches into the next segment: file=" + segment.path() + ", position="
                     + at + ", field=baseOffset, stored=" + BatchDescriptor.baseOffset(buffer, at) + ", nextSegment="
-                    + nextBase + "; the file is damaged, fetch the log from another replica");
+                    + nextBase + "; the file is corrupt, fetch the log from another replica");
         }
     }
 
-    /** Collects batches from a position on; the reference of the mapping goes to the slice when there is any. */
+    /** Collects batches from a position. If there are any, the slice takes over the mapping reference. */
     private static boolean take(
             Segment segment, MappedFile mapping, int from, int maxBytes, long bound, LogSlice into) {
         final DirectBuffer buffer = mapping.buffer();
@@ -139,7 +127,7 @@ public final class LogReader {
         final long target = from + (long) maxBytes;
         int at = from;
         long nextOffset = Log.NO_OFFSET;
-        // Over all but the last stretch the index leads, not the headers one by one.
+        // Skip ahead by the index and scan only the last interval.
         final long entry = segment.entryAtPosition(buffer, target, size);
         if (entry != OffsetIndex.NO_ENTRY
                 && OffsetIndex.position(entry) > from
@@ -167,7 +155,6 @@ public final class LogReader {
     /**
      * Finds the first record that is not older than a timestamp.
      *
-     * @param timestamp to look for
      * @return its offset, {@link Log#NO_OFFSET} when there is none
      */
     public long offsetForTimestamp(long timestamp) {
@@ -193,7 +180,7 @@ public final class LogReader {
     }
 
     /**
-     * The greatest timestamp of the segments.
+     * Returns the largest timestamp of the segments.
      *
      * @return milliseconds, -1 when there is none
      */
@@ -222,9 +209,7 @@ public final class LogReader {
     /**
      * Calls a handler for each batch that holds an offset of a range.
      *
-     * @param fromOffset first offset
      * @param toOffset end, exclusive
-     * @param handler to be called
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         final RecordBatch batch = new RecordBatch();
@@ -244,7 +229,7 @@ public final class LogReader {
                 next = slice.nextOffset();
             }
         } catch (final InternalError e) {
-            // The handler looks at mapped memory too.
+            // The handler reads mapped memory too.
             throw state.unreadable("fromOffset=" + next, e);
         }
     }
@@ -255,7 +240,7 @@ public final class LogReader {
         } catch (final MissingCodecException e) {
             throw e;
         } catch (final InvalidBatchException e) {
-            // A handler may have met another bad batch than this one, or a log that refuses a good one.
+            // The handler's exception may concern a different batch or another log.
             if (isSound(batch)) {
                 throw e;
             }

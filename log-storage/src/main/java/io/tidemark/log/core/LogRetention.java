@@ -18,12 +18,10 @@ import org.agrona.collections.Long2LongHashMap;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Knows how old the segments of a log are, and deletes the oldest. The age of a segment is counted from when this node
- * last appended to it: observed while the process lives, and the time of the file's last change for what an earlier run
- * left. Wherever the truth is not known exactly, the later time is taken. Times are those of the store's clock, which
- * does not jump; it translates those of files.
+ * Tracks segment ages and deletes the oldest segments. Age counts from this node's last append, as observed or, for an
+ * earlier run, from the file's modification time. Uncertain times are rounded up. All times use {@link StoreClock}.
  *
- * <p>Observing is owned by the maintenance thread. Deleting is done under the flush lock, by any thread.
+ * <p>The maintenance thread tracks ages. Any thread may delete, under the flush lock.
  */
 public final class LogRetention {
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -33,7 +31,7 @@ public final class LogRetention {
     private final SnapshotFiles snapshots;
     private final Long2LongHashMap storedAtMs = new Long2LongHashMap(UNKNOWN);
     private final LogFacts facts = new LogFacts();
-    /** Base offset of the oldest segment at the last look; times of older ones were forgotten. */
+    /** Base offset of the oldest segment at the last check. */
     private long knownFrom;
 
     private long generation;
@@ -43,11 +41,6 @@ public final class LogRetention {
     private long bornMs = UNKNOWN;
     private long inheritedEnd;
 
-    /**
-     * The retention of a log that was just opened.
-     *
-     * @param state of the log
-     */
     public LogRetention(LogState state) {
         this.state = state;
         removal = new SegmentRemoval(state);
@@ -59,17 +52,13 @@ public final class LogRetention {
         inheritedEnd = seenEnd;
     }
 
-    /**
-     * Notes what changed since the last look.
-     *
-     * @param nowMs the time
-     */
+    /** Records what changed since the last check. */
     void observe(long nowMs) {
         final long end = state.view().endOffset();
         final LogView view = state.view();
         final long base = view.active().baseOffset();
         if (view.generation() != generation) {
-            // The same base may stand for another segment now.
+            // After a truncation a base offset may identify a different segment.
             generation = view.generation();
             storedAtMs.clear();
             inheritedEnd = Math.min(inheritedEnd, base);
@@ -78,7 +67,7 @@ public final class LogRetention {
             if (base != seenEnd) {
                 storedAtMs.put(activeBase, nowMs);
             } else if (changedMs != UNKNOWN) {
-                // Nothing was appended to it since we looked: a roll does not make it younger.
+                // No append since the last check, and a roll does not reset the age.
                 storedAtMs.put(activeBase, changedMs);
             }
             begin(base, end, nowMs);
@@ -91,11 +80,7 @@ public final class LogRetention {
         }
     }
 
-    /**
-     * When something was last seen to have been appended. The maintenance thread.
-     *
-     * @return the least of all numbers when nothing was since the log was opened
-     */
+    /** Time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
     long changedMs() {
         return changedMs;
     }
@@ -108,10 +93,9 @@ public final class LogRetention {
     }
 
     /**
-     * The log as the policy wants to see it.
+     * Returns the log as the policy wants to see it.
      *
-     * @param nowMs the time
-     * @return facts, good until this is called again
+     * @return facts, valid until this is called again
      */
     LogFacts facts(long nowMs) {
         observe(nowMs);
@@ -148,7 +132,7 @@ public final class LogRetention {
             final long changedAt = state.files().fileSystem().lastModifiedMs(segment.path());
             return Math.min(nowMs, state.storeClock().timeOf(changedAt));
         } catch (final IOException e) {
-            // Not known, so it counts as new. When the file is gone for good, reads will tell.
+            // Treat an unknown age as new. Reads report a missing file.
             return nowMs;
         }
     }
@@ -161,12 +145,8 @@ public final class LogRetention {
     }
 
     /**
-     * Whether the active segment has been appended to for so long that another one shall take its place. For a segment
-     * of an earlier run the timestamp of its first batch counts, which a client gave: a wrong one rolls once too early
-     * or too late, and deletes nothing.
-     *
-     * @param nowMs the time
-     * @return false when it is empty
+     * Whether the active segment is non-empty and old enough to roll. After a restart this uses the client's timestamp
+     * in the first batch; a wrong one mistimes one roll but deletes nothing.
      */
     boolean isActiveDue(long nowMs) {
         final Segment active = state.view().active();
@@ -193,20 +173,15 @@ public final class LogRetention {
     }
 
     /**
-     * Deletes what was decided, unless the log was truncated or closed meanwhile. The new start was noted durably, or
-     * is where a segment begins.
-     *
-     * @param startOffset first offset to be kept
-     * @param truncations when it was decided
-     * @return the number of segments deleted
-     * @throws IOException when what was deleted may come back
+     * Deletes the selected segments, unless the log was truncated or closed meanwhile. The new start was recorded
+     * durably, or is where a segment begins.
      */
     int delete(long startOffset, long truncations) throws IOException {
         synchronized (state.flushLock()) {
             if (state.isClosed() || state.isFailed() || state.truncations() != truncations) {
                 return 0;
             }
-            // Records may have been deleted by hand meanwhile, so the segments are counted anew.
+            // Records may have been deleted by hand meanwhile, so the segments are counted again.
             final LogView view = state.view();
             final long start = Math.max(view.startOffset(), startOffset);
             final int dropped = view.floor(start);
@@ -215,13 +190,6 @@ public final class LogRetention {
         }
     }
 
-    /**
-     * Removes all records below an offset.
-     *
-     * @param offset the new start
-     * @param flusher of the log
-     * @return the log's start
-     */
     public long deleteBefore(long offset, LogFlusher flusher) {
         synchronized (state.flushLock()) {
             state.requireWritable();
@@ -234,9 +202,9 @@ public final class LogRetention {
                 throw new OffsetOutOfRangeException(state.partition().toString(), offset, view.startOffset(), limit);
             }
             try {
-                // What the log begins with must outlive a power failure as surely as the note that it begins there.
+                // The records up to the new start must be as durable as the checkpoint that refers to them.
                 flusher.forceUpTo(offset);
-                noteStart(offset);
+                checkpointStart(offset);
                 drop(state.view().floor(offset), offset);
                 return offset;
             } catch (final IOException e) {
@@ -245,8 +213,8 @@ public final class LogRetention {
         }
     }
 
-    /** Notes a start before anything is deleted for it, so that a full disk changes nothing. */
-    private void noteStart(long offset) throws IOException {
+    /** Records a start before anything is deleted for it, so that a full disk changes nothing. */
+    private void checkpointStart(long offset) throws IOException {
         try {
             state.callbacks().raiseLogStarts(List.of(new LogStartChange(state, offset, state.truncations())));
         } catch (final NoSpaceException e) {
@@ -254,21 +222,15 @@ public final class LogRetention {
         }
     }
 
-    /**
-     * Deletes the oldest segments. The caller holds the flush lock.
-     *
-     * @param dropped number of segments, none of them the active one
-     * @param startOffset first offset to be kept
-     * @throws IOException when what was deleted may come back
-     */
+    /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
         final LogView before = state.advanceStart(dropped, startOffset);
         // Oldest first, each durable before the next: a power failure leaves no hole.
         for (int i = 0; i < dropped; i++) {
             final Segment segment = before.segment(i);
             final List<MappedFile> mappings = segment.retire();
-            removal.takeOut(segment);
-            removal.bury(segment, mappings);
+            removal.markDeleted(segment);
+            removal.deleteWhenUnleased(segment, mappings);
         }
         snapshots.startAt(startOffset);
     }

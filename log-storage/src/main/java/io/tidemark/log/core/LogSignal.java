@@ -5,11 +5,11 @@ import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Wakes readers that wait at the end of a log. Appends to a log that nobody tails pay for one load.
+ * Wakes readers that wait at the log end. Without tails, an append pays for one load.
  *
- * <p>The appender publishes the end and then looks for waiting readers; a reader counts itself and then looks at the
- * end. A full fence stands between the two steps on either side, so one of them sees the other. Only the fence of an
- * appender that does not know yet of the first tail is missing; therefore a wait looks again after a while.
+ * <p>The appender publishes the end and then checks for waiters; a reader registers and then checks the end. A full
+ * fence on each side ensures that one sees the other. An appender that has not yet seen the first tail skips the fence,
+ * so waiters also recheck periodically.
  */
 public final class LogSignal {
     private static final long LOOK_AGAIN_MS = 100;
@@ -19,10 +19,6 @@ public final class LogSignal {
     private volatile int tails;
     private volatile int waiting;
 
-    /** Nobody waits. */
-    LogSignal() {}
-
-    /** Counts a reader that may wait from now on. */
     public void opened() {
         synchronized (monitor) {
             final int before = tails;
@@ -30,7 +26,6 @@ public final class LogSignal {
         }
     }
 
-    /** Forgets a reader. */
     public void closed() {
         synchronized (monitor) {
             final int before = tails;
@@ -38,7 +33,6 @@ public final class LogSignal {
         }
     }
 
-    /** Wakes whoever waits: the end was published, or the log was closed. */
     public void published() {
         if (tails != 0) {
             VarHandle.fullFence();
@@ -53,14 +47,10 @@ public final class LogSignal {
     /**
      * Waits until something is so.
      *
-     * @param isSo to be asked
-     * @param clock monotonic
-     * @param timeoutNs longest wait
-     * @return the last answer
-     * @throws InterruptedException when the caller is interrupted
+     * @throws InterruptedException if the caller is interrupted
      */
-    public boolean await(BooleanSupplier isSo, NanoClock clock, long timeoutNs) throws InterruptedException {
-        if (isSo.getAsBoolean()) {
+    public boolean await(BooleanSupplier condition, NanoClock clock, long timeoutNs) throws InterruptedException {
+        if (condition.getAsBoolean()) {
             return true;
         }
         final long startNs = clock.nanoTime();
@@ -69,7 +59,7 @@ public final class LogSignal {
             waiting = before + 1;
             try {
                 VarHandle.fullFence();
-                while (!isSo.getAsBoolean()) {
+                while (!condition.getAsBoolean()) {
                     final long leftNs = timeoutNs - (clock.nanoTime() - startNs);
                     if (leftNs <= 0) {
                         return false;

@@ -1,15 +1,15 @@
 package io.tidemark.log.core;
 
 /**
- * A log start that is to be noted.
+ * A log start that is to be recorded.
  *
- * @param log whose start moves
+ * @param log the log whose start moves
  * @param startOffset first offset to be kept
- * @param truncations of the log when this was decided
+ * @param truncations the truncations of the log when this was decided
  */
 public record LogStartChange(LogState log, long startOffset, long truncations) {
     /**
-     * Whether nothing was truncated since.
+     * Returns whether nothing was truncated since.
      *
      * @return false when the change must not be made
      */

@@ -16,34 +16,22 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the end off a log without storing into old bytes, which a reader or a socket may still be looking at. The
- * steps, each durable before the next: lower the recovery point; take the later segments out of the log, last one
- * first; mark where the segment ends that is cut in the middle; begin a new segment there. A crash in between leaves a
- * prefix of the old log. Then the new view is published, and the files are deleted or cut when their last lease closes.
- * Owned by the log's owner thread, under the flush lock.
+ * Truncates a log without overwriting bytes that a reader or socket may still use. Each step is durable before the
+ * next: lower the recovery point, remove later segments from last to first, write a truncation marker, start a new
+ * segment. A crash therefore leaves a prefix of the old log. The new view is then published, and files are deleted or
+ * trimmed after their last lease. Owner thread only, under the flush lock.
  */
 public final class LogTruncation {
     private final LogState state;
     private final SegmentRemoval removal;
     private final SnapshotFiles snapshots;
 
-    /**
-     * The truncation of a log.
-     *
-     * @param state of the log
-     */
     public LogTruncation(LogState state) {
         this.state = state;
         removal = new SegmentRemoval(state);
         snapshots = new SnapshotFiles(state);
     }
 
-    /**
-     * Removes all batches that hold an offset at or above the one given.
-     *
-     * @param offset new end, unless it lies within a batch
-     * @return the new end
-     */
     public long truncateTo(long offset) {
         synchronized (state.flushLock()) {
             state.requireWritable();
@@ -62,10 +50,10 @@ public final class LogTruncation {
                 final long[] newEnd = {offset};
                 final int position = size == 0 ? 0 : positionOf(segment, offset, newEnd);
                 if (newEnd[0] < view.startOffset()) {
-                    // The log begins within the batch that goes: what was deleted does not come back.
+                    // The log starts inside the removed batch, and deleted offsets must not reappear.
                     return restartAt(view.startOffset());
                 }
-                // A segment of which nothing stays goes too, even an empty one: its name is needed.
+                // Remove a segment that keeps no bytes, because the new segment needs its name.
                 final int kept = position == 0 ? number : number + 1;
                 return cutAt(view, kept, position, newEnd[0]);
             } catch (final IOException e) {
@@ -79,7 +67,7 @@ public final class LogTruncation {
     private static int positionOf(Segment segment, long offset, long[] newEnd) throws IOException {
         final MappedFile mapping = segment.acquire();
         if (mapping == null) {
-            throw new IOException("segment is out of use: file=" + segment.path());
+            throw new IOException("segment is retired: file=" + segment.path());
         }
         try {
             final int size = segment.size();
@@ -93,12 +81,6 @@ public final class LogTruncation {
         }
     }
 
-    /**
-     * Removes everything and lets the log begin at an offset.
-     *
-     * @param offset start and end of the log
-     * @return the offset
-     */
     public long restartAt(long offset) {
         synchronized (state.flushLock()) {
             state.requireWritable();
@@ -112,9 +94,9 @@ public final class LogTruncation {
 
     private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
         final FileSystem fileSystem = state.files().fileSystem();
-        // What is durable in a folder is not, as long as the folder may vanish.
+        // Files are durable only once their directory is.
         state.directorySync().sync();
-        lowerNotes(view, kept, newEnd);
+        lowerCheckpoints(view, kept, newEnd);
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             writer.abandon();
@@ -124,7 +106,7 @@ public final class LogTruncation {
         for (int i = view.segmentCount() - 1; i >= kept; i--) {
             // Readers of the old view would look for it under the old name otherwise.
             view.segment(i).hold();
-            removal.takeOut(view.segment(i));
+            removal.markDeleted(view.segment(i));
         }
         final Segment[] segments = new Segment[kept + 1];
         for (int i = 0; i < kept; i++) {
@@ -135,7 +117,7 @@ public final class LogTruncation {
             split = view.segment(kept - 1);
             segments[kept - 1] = markEnd(split, position, newEnd);
         } else if (kept == view.segmentCount()) {
-            // The active segment stays whole; what lies behind it was preallocated.
+            // The active segment stays whole; what lies after it was preallocated.
             segments[kept - 1].cut();
             segments[kept - 1].unpin();
         }
@@ -153,12 +135,12 @@ public final class LogTruncation {
         return newEnd;
     }
 
-    /** Has the folder say less of the log before anything is taken from it. On a full disk nothing happens. */
-    private void lowerNotes(LogView view, int kept, long newEnd) throws IOException {
+    /** Lowers the checkpoints before any data is removed. Has no effect on a full disk. */
+    private void lowerCheckpoints(LogView view, int kept, long newEnd) throws IOException {
         final long flushed = state.flushedOffset();
-        // A log that is emptied ends anywhere below its old end while its segments go.
+        // A crash while emptying the log can leave it ending at any offset.
         final long durable = kept == 0 ? 0 : newEnd;
-        // First ours, then the file's: whoever writes the file meanwhile looks at ours again.
+        // Lower the in-memory offset first, because a concurrent checkpoint rereads it.
         final long before = state.truncations();
         state.setTruncations(before + 1);
         state.setFlushedOffset(Math.min(flushed, durable));
@@ -178,10 +160,10 @@ public final class LogTruncation {
         return split.shortenedTo(position);
     }
 
-    /** Readers see the new view from here on; what the old one held goes when nobody looks at it any more. */
+    /** Schedules the old view's files for cleanup after their last lease. */
     private void retire(LogView old, int kept, @Nullable Segment split, int position) throws IOException {
         for (int i = old.segmentCount() - 1; i >= kept; i--) {
-            removal.bury(old.segment(i), old.segment(i).retire());
+            removal.deleteWhenUnleased(old.segment(i), old.segment(i).retire());
         }
         if (split != null) {
             final long baseOffset = split.baseOffset();

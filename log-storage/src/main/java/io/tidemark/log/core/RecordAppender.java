@@ -16,12 +16,6 @@ public final class RecordAppender {
     private final LogAppender appender;
     private BatchBuilder builder = new BatchBuilder(CAPACITY_MIN);
 
-    /**
-     * An appender of records.
-     *
-     * @param state of the log
-     * @param appender of batches
-     */
     public RecordAppender(LogState state, LogAppender appender) {
         this.state = state;
         this.appender = appender;
@@ -32,7 +26,6 @@ public final class RecordAppender {
      *
      * @param key null when it has none
      * @param value null when it has none
-     * @return its offset
      */
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
         final int keyLength = key == null ? -1 : key.length;
@@ -51,12 +44,6 @@ public final class RecordAppender {
         return append(builder);
     }
 
-    /**
-     * Appends a batch.
-     *
-     * @param batch to be built
-     * @return the offset of its first record
-     */
     public long append(BatchBuilder batch) {
         final int length = batch.build(-1, (short) -1, -1);
         return appender.append(

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code .snapshot} files of a log: one for the beginning of each segment, and one for the end that the log had
- * when it was closed. They are not forced. Under the flush lock.
+ * when it was closed. They are not flushed. Under the flush lock.
  */
 public final class SnapshotFiles {
     /** Largest file that is read: all batches of the producers that a table holds need less than 4 MiB. */
@@ -24,11 +24,6 @@ public final class SnapshotFiles {
 
     private final LogState state;
 
-    /**
-     * The snapshots of a log.
-     *
-     * @param state of the log
-     */
     public SnapshotFiles(LogState state) {
         this.state = state;
     }
@@ -36,9 +31,9 @@ public final class SnapshotFiles {
     /**
      * Looks for snapshots.
      *
-     * @param aboveOffset least offset, exclusive
-     * @param upToOffset greatest offset, inclusive
-     * @return offsets, the greatest first; empty when the folder cannot be read
+     * @param aboveOffset minimum offset, exclusive
+     * @param upToOffset largest offset, inclusive
+     * @return offsets, the largest first; empty when the directory cannot be read
      */
     public List<Long> between(long aboveOffset, long upToOffset) {
         final List<Long> offsets = new ArrayList<>();
@@ -53,7 +48,7 @@ public final class SnapshotFiles {
                 }
             }
         } catch (final IOException e) {
-            // They are hints; who needs the folder will tell.
+            // Snapshots are optional; other operations report an unreadable directory.
             return List.of();
         }
         state.setMayHaveSnapshots(isAny);
@@ -64,20 +59,13 @@ public final class SnapshotFiles {
     /**
      * Reads a snapshot.
      *
-     * @param offset that it stands for
-     * @return null when it is not there, cannot be read or is damaged
+     * @return null when it is missing, cannot be read or is corrupt
      */
     public @Nullable ProducerSnapshot read(long offset) {
         final ByteBuffer content = state.files().readDerived(offset, SegmentFileName.SNAPSHOT, BYTES_MAX);
         return content == null ? null : ProducerSnapshot.decode(offset, content);
     }
 
-    /**
-     * Writes a snapshot, and deletes those that stand for neither it nor the beginning of a segment.
-     *
-     * @param snapshot to write; nothing happens when the disk is full
-     * @throws IOException when it cannot be written
-     */
     public void write(ProducerSnapshot snapshot) throws IOException {
         final LogView view = state.view();
         for (final long offset : between(-1, Long.MAX_VALUE)) {
@@ -89,16 +77,10 @@ public final class SnapshotFiles {
         try {
             state.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, snapshot.encode());
         } catch (final NoSpaceException e) {
-            // Records need the space more. What was written of it does not pass for a snapshot.
+            // Snapshots are optional, and a partial file fails its checksum.
         }
     }
 
-    /**
-     * Deletes the snapshots of what a truncation takes away.
-     *
-     * @param endOffset the new end of the log
-     * @throws IOException when one cannot be deleted
-     */
     void truncateTo(long endOffset) throws IOException {
         state.setPendingSnapshot(null);
         state.setSnapshotOffset(Log.NO_OFFSET);
@@ -107,29 +89,19 @@ public final class SnapshotFiles {
         }
     }
 
-    /**
-     * Deletes the snapshots of what a crash took away. One that cannot be deleted proves nothing when the log has
-     * grown.
-     *
-     * @param endOffset the end of the log
-     */
+    /** Deletes snapshots beyond the recovered log end. One that cannot be deleted fails verification later. */
     public void forgetAbove(long endOffset) {
         try {
             truncateTo(endOffset);
         } catch (final IOException e) {
-            // A hint is left, and will be looked at as closely as every other.
+            // A stale snapshot is rejected when it is verified.
         }
     }
 
-    /**
-     * Deletes the snapshots that nothing proves any more, since the batch in front of them is deleted.
-     *
-     * @param startOffset the new start of the log
-     * @throws IOException when one cannot be deleted
-     */
+    /** Deletes snapshots that can no longer be verified because the preceding batch was deleted. */
     void startAt(long startOffset) throws IOException {
         if (!state.mayHaveSnapshots()) {
-            // Most logs have no idempotent producers, and listing the folder for each segment deleted is for nothing.
+            // Avoid listing the directory; most logs have no idempotent producers.
             return;
         }
         for (final long offset : between(-1, startOffset)) {

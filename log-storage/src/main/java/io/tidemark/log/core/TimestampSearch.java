@@ -15,22 +15,14 @@ import io.tidemark.log.segment.TimeIndex;
 import org.agrona.DirectBuffer;
 
 /**
- * Finds the first record of a view whose timestamp is at or above the one asked for. Timestamps need not grow with
- * offsets: segments whose greatest timestamp is below are passed by; in the first other one the time index says up to
- * which offset everything is older; from there on headers are read one by one, and the records of the first batch that
- * may hold an answer. Used once, by one thread.
+ * Finds the first record at or after a timestamp, without assuming that timestamps increase. Skips segments by maximum
+ * timestamp, seeks with the time index, then scans batch headers and records. Single use, one thread.
  */
 final class TimestampSearch {
     private final LogView view;
     private final long timestamp;
     private final long endOffset;
 
-    /**
-     * A search.
-     *
-     * @param view to search
-     * @param timestamp to look for
-     */
     TimestampSearch(LogView view, long timestamp) {
         this.view = view;
         this.timestamp = timestamp;
@@ -98,11 +90,11 @@ final class TimestampSearch {
             }
             return Log.NO_OFFSET;
         } catch (final MissingCodecException e) {
-            // The records cannot be looked at here. Earlier than right is right for somebody who reads on from there.
+            // Without the codec, return the batch start, so that the reader misses nothing.
             return Math.max(BatchDescriptor.baseOffset(buffer, at), start);
         } catch (final InvalidBatchException e) {
             throw new CorruptLogException(
-                    "records cannot be walked: file=" + segment.path() + ", position=" + at + ", problem="
+                    "records cannot be parsed: file=" + segment.path() + ", position=" + at + ", problem="
                             + e.getMessage(),
                     e);
         }

@@ -7,15 +7,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which thread may append to a log. Usually that is one thread, the first that appends, and asking costs a
- * comparison and a fence. Work on the active segment that others have found to be due is done by that thread too, or,
- * while nobody owns the log, by whoever takes the lock. A log that is shared has no owner: each append takes the lock,
- * which costs some tens of nanoseconds.
+ * Enforces a single writer. The first thread to append becomes the owner, and each check costs a comparison and a
+ * fence. While there is no owner, maintenance works under the lock. A shared log never has one, and each append takes
+ * the lock (tens of nanoseconds).
  *
- * <p>Whoever closes a log takes its memory away, so that a close waits until nobody is inside. An owner says that he is
- * inside and then looks whether the log is being closed; who closes it says so and then looks whether the owner is
- * inside. A full fence stands between the two steps on either side, so one of them sees the other. Without it the
- * process would end with the append that comes last (RealDiskTest).
+ * <p>Closing unmaps memory, so it must wait for the writer or the JVM would crash. The owner announces entry and then
+ * checks for a close; the closer announces itself and then checks for the owner. A full fence on each side ensures that
+ * one sees the other.
  */
 public final class WriterGuard {
     private static final VarHandle INSIDE;
@@ -30,31 +28,21 @@ public final class WriterGuard {
 
     private final TopicPartition partition;
     private final boolean isShared;
-    /** Held while the owner changes, and by whoever works on a log without owner. */
+    /** Held to change the owner, or to work on a log without one. */
     private final ReentrantLock lock = new ReentrantLock();
 
     private volatile @Nullable Thread owner;
-    /** How many calls of the owner are under way: one, or more where one does the due work of others. Owner writes. */
+    /** Depth of the owner's nested calls. Written only by the owner. */
     private volatile int inside;
 
     private volatile boolean isClosing;
 
-    /**
-     * Nobody's log.
-     *
-     * @param partition names the log
-     * @param isShared whether any thread may append
-     */
     public WriterGuard(TopicPartition partition, boolean isShared) {
         this.partition = partition;
         this.isShared = isShared;
     }
 
-    /**
-     * To be called before the log's end is changed; {@link #exit()} comes after it.
-     *
-     * @throws IllegalStateException when another thread owns the log
-     */
+    /** Call before changing the log end, paired with {@link #exit()}. */
     public void enter() {
         if (isShared) {
             lock.lock();
@@ -64,14 +52,14 @@ public final class WriterGuard {
             claim();
         }
         final int before = (int) INSIDE.get(this);
-        // The volatile store is the fence in front of the load behind it; see the class comment.
+        // The volatile store is the fence before the load after it; see the class comment.
         inside = before + 1;
         if (isClosing && before == 0) {
             awaitClosed();
         }
     }
 
-    /** Steps aside until the log is closed, so that what the owner does next finds it so. */
+    /** Waits for the close to finish, so that the owner then sees a closed log. */
     private void awaitClosed() {
         INSIDE.setRelease(this, 0);
         lock.lock();
@@ -89,7 +77,7 @@ public final class WriterGuard {
             if (other != null) {
                 throw new IllegalStateException("log is owned by another thread: log=" + partition + ", owner="
                         + other.getName() + ", caller=" + Thread.currentThread().getName()
-                        + "; append by one thread, or let the owner give the log up first");
+                        + "; append from one thread, or call releaseOwnership() on the owner thread first");
             }
             owner = Thread.currentThread();
         } finally {
@@ -97,10 +85,7 @@ public final class WriterGuard {
         }
     }
 
-    /**
-     * To be called before the log is closed; {@link #exitClosed()} comes after it. Waits for an append that is under
-     * way, and lets none begin before the log is closed.
-     */
+    /** Waits for an append in progress and blocks new ones until {@link #exitClosed()}. */
     public void enterToClose() {
         lock.lock();
         isClosing = true;
@@ -111,12 +96,10 @@ public final class WriterGuard {
         }
     }
 
-    /** Ends what {@link #enterToClose()} began: whoever comes now finds the log closed. */
     public void exitClosed() {
         lock.unlock();
     }
 
-    /** Ends what {@link #enter()} began. */
     public void exit() {
         if (isShared) {
             lock.unlock();
@@ -125,7 +108,7 @@ public final class WriterGuard {
         }
     }
 
-    /** Lets another thread become the owner; nothing happens when the caller is not the owner. */
+    /** Lets another thread become the owner; has no effect if the caller is not the owner. */
     public void releaseOwnership() {
         if (owner == Thread.currentThread()) {
             lock.lock();
@@ -137,21 +120,11 @@ public final class WriterGuard {
         }
     }
 
-    /**
-     * Whether the caller is the owner.
-     *
-     * @return false when another thread is, or nobody
-     */
     boolean isOwnedByCaller() {
         return owner == Thread.currentThread();
     }
 
-    /**
-     * Does what only the owner may do, if the caller is the owner or there is none.
-     *
-     * @param work to be done
-     * @return whether it was done
-     */
+    /** Runs the work if the caller is the owner or there is none, and returns whether it ran. */
     boolean tryRun(Runnable work) {
         lock.lock();
         try {

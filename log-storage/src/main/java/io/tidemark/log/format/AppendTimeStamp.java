@@ -7,9 +7,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * What a leader changes in the header of a batch that gets the time of its append: the bit of the timestamp type, the
- * greatest timestamp, and the checksum over both. The records and the base timestamp stay as they are; a reader takes
- * the greatest timestamp for that of every record. The batch given is not touched. Owned by one thread.
+ * The header fields that a leader rewrites for append time: timestamp type, maximum timestamp and checksum. Readers
+ * apply the maximum timestamp to every record. The source batch is not modified. Not thread-safe.
  */
 public final class AppendTimeStamp {
     private static final int FROM = BatchDescriptor.ATTRIBUTES;
@@ -19,18 +18,12 @@ public final class AppendTimeStamp {
     private final ByteBuffer view = ByteBuffer.wrap(head);
     private int crc;
 
-    /** A stamp of nothing. */
     public AppendTimeStamp() {}
 
     /**
      * Makes the stamp of a batch.
      *
-     * @param batch that holds it, not a mapped file
-     * @param index where it begins
-     * @param length of it
-     * @param timeMs milliseconds since the epoch of Unix
-     * @param checksum to compute with
-     * @return this
+     * @param batch the buffer that holds it, not a mapped file
      */
     public AppendTimeStamp of(DirectBuffer batch, int index, int length, long timeMs, BatchChecksum checksum) {
         batch.getBytes(index + FROM, head);
@@ -41,12 +34,6 @@ public final class AppendTimeStamp {
         return this;
     }
 
-    /**
-     * Stores the changed fields over those of a copy of the batch.
-     *
-     * @param target that holds the copy
-     * @param index where it begins
-     */
     public void store(MutableDirectBuffer target, int index) {
         target.putInt(index + BatchDescriptor.CRC, crc, BIG_ENDIAN);
         target.putBytes(index + FROM, head);

@@ -6,7 +6,7 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes CRC32C over parts of buffers without garbage. Not thread-safe: it keeps the running sum, a view of the
+ * Computes CRC32C over parts of buffers without allocating. Not thread-safe: it keeps the running sum, a view of the
  * byte buffer summed last, and a small scratch.
  */
 public final class BatchChecksum {
@@ -18,13 +18,8 @@ public final class BatchChecksum {
     private byte @Nullable [] scratch;
 
     /**
-     * Sums memory of our own: a byte array or a direct byte buffer, never a mapped file. A fault inside the JDK's
-     * checksum stub kills the JVM; see {@link #sumMapped}.
-     *
-     * @param buffer that wraps a byte array or a direct byte buffer
-     * @param index of the first byte
-     * @param length number of bytes
-     * @return the CRC32C
+     * Checksums a byte array or direct buffer. Never pass a mapped file: a fault in the JDK's intrinsic crashes the
+     * JVM.
      */
     public int sum(DirectBuffer buffer, int index, int length) {
         final byte[] array = buffer.byteArray();
@@ -40,15 +35,7 @@ public final class BatchChecksum {
         return (int) crc.getValue();
     }
 
-    /**
-     * Sums memory that may be a mapped file: the bytes go through a scratch, because a bulk copy from a page that
-     * cannot be had ends in an {@link InternalError}, while the checksum stub would end the JVM.
-     *
-     * @param buffer of any kind
-     * @param index of the first byte
-     * @param length number of bytes
-     * @return the CRC32C
-     */
+    /** Checksums possibly mapped memory through a copy, so that a fault throws {@link InternalError}. */
     public int sumMapped(DirectBuffer buffer, int index, int length) {
         byte[] chunk = scratch;
         if (chunk == null) {
@@ -69,13 +56,9 @@ public final class BatchChecksum {
     }
 
     /**
-     * Sums a few bytes and then memory of our own, as if one followed the other.
+     * Sums a few bytes and then memory that is not mapped, as if one followed the other.
      *
-     * @param head first bytes
-     * @param buffer that wraps a byte array or a direct byte buffer, never a mapped file
-     * @param index of the first byte after the head
-     * @param length number of bytes after the head
-     * @return the CRC32C
+     * @param buffer the buffer that wraps a byte array or a direct byte buffer, never a mapped file
      */
     public int sum(byte[] head, DirectBuffer buffer, int index, int length) {
         final byte[] array = buffer.byteArray();

@@ -4,12 +4,12 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import org.agrona.DirectBuffer;
 
-/** What is wrong with bytes that should be a record batch; {@link #NONE} when nothing is. */
+/** The result of validating a record batch. */
 public enum BatchDefect {
     /** Nothing is wrong. */
     NONE("no defect", false),
     /** The place holds zeros where a header should be: the unused tail of a file. */
-    EMPTY("field=length is 0, no batch stands there", false),
+    EMPTY("field=length is 0, no batch is present", false),
     /** Fewer bytes are there than a header takes. */
     SHORT_HEADER("field=header is not complete", false),
     /** The length field is smaller than a header, or larger than the bytes that are there. */
@@ -24,22 +24,22 @@ public enum BatchDefect {
     BAD_ATTRIBUTES("field=attributes names an unknown compression codec", false),
     /** Record count and last offset delta contradict each other or are negative. */
     BAD_COUNT("field=recordCount and the last offset delta contradict each other", false),
-    /** The offset is negative or runs over the greatest offset. */
+    /** The offset is negative or runs over the largest offset. */
     BAD_OFFSET("field=baseOffset is negative or too large", false),
     /** The epoch is negative. */
     BAD_EPOCH("field=leaderEpoch is negative", false),
     /** The producer id is below -1, or is set with an invalid epoch or sequence. */
     BAD_PRODUCER("field=producerId contradicts the epoch or the sequence of the producer", false),
-    /** A timestamp is below -1, or the greatest one is not that of the records. */
+    /** A timestamp is below -1, or the largest one is not that of the records. */
     BAD_TIMESTAMP("field=maxTimestamp is not the greatest timestamp of the records, or one is below -1", false),
-    /** The batch says that its time is that of an append, before anybody appended it. */
+    /** The batch says that its time is that of an append, before it was appended. */
     BAD_TIMESTAMP_TYPE("field=attributes claims the append time, which only a leader sets", false),
     /** The length of a record does not fit. */
     BAD_RECORD_LENGTH("field=length of a record does not fit the batch", false),
     /** The timestamp of a record has no end. */
-    BAD_RECORD_TIMESTAMP("field=timestampDelta of a record is no number", false),
+    BAD_RECORD_TIMESTAMP("field=timestampDelta of a record is not a valid varint", false),
     /** The offset of a record is not its place in the batch. */
-    BAD_RECORD_OFFSET("field=offsetDelta of a record does not continue the one before", false),
+    BAD_RECORD_OFFSET("field=offsetDelta of a record is out of sequence", false),
     /** The key of a record does not fit. */
     BAD_RECORD_KEY("field=key of a record does not fit the record", false),
     /** The value of a record does not fit. */
@@ -59,23 +59,12 @@ public enum BatchDefect {
         this.corruption = corruption;
     }
 
-    /**
-     * The defect in words, for messages: it names the field.
-     *
-     * @return a part of a sentence
-     */
+    /** The defect in words, for messages: it names the field. */
     public String text() {
         return text;
     }
 
-    /**
-     * The defect in words, with what the header says in the field. For the defect that was found there.
-     *
-     * @param buffer that holds the bytes
-     * @param index where the batch should begin
-     * @param available number of bytes from {@code index} on
-     * @return a part of a sentence
-     */
+    /** The defect in words, with what the header says in the field. For the defect that was found there. */
     public String textAt(DirectBuffer buffer, int index, int available) {
         return switch (this) {
             case SHORT_HEADER -> text + ", bytes=" + available;
@@ -99,11 +88,7 @@ public enum BatchDefect {
         return ", stored=" + value;
     }
 
-    /**
-     * Whether the bytes were changed after they were written, as opposed to having been built wrongly.
-     *
-     * @return true for a checksum mismatch
-     */
+    /** Whether the bytes were changed after they were written, as opposed to having been built wrongly. */
     public boolean isCorruption() {
         return corruption;
     }

@@ -4,22 +4,10 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import org.agrona.DirectBuffer;
 
-/**
- * Decides whether bytes are a record batch. The cheap checks come first, so that no length or count is used before it
- * was checked. Nothing is thrown and nothing allocated: the answer is a {@link BatchDefect}.
- */
+/** Validates record batches without throwing or allocating. Each length or count is checked before it is used. */
 public final class BatchValidator {
     private BatchValidator() {}
 
-    /**
-     * Checks everything that the header says about itself, but neither the checksum nor the records.
-     *
-     * @param buffer that holds the bytes
-     * @param index where the batch should begin
-     * @param available number of bytes from {@code index} on
-     * @param batchBytesMax greatest allowed size
-     * @return {@link BatchDefect#NONE} or the first defect found; {@link BatchDefect#EMPTY} for a zeroed place
-     */
     public static BatchDefect checkHeader(DirectBuffer buffer, int index, int available, int batchBytesMax) {
         if (available < BatchDescriptor.LENGTH_OVERHEAD) {
             return BatchDefect.SHORT_HEADER;
@@ -69,13 +57,6 @@ public final class BatchValidator {
         return producerId >= 0 && producerEpoch >= 0 && sequence >= -1 ? BatchDefect.NONE : BatchDefect.BAD_PRODUCER;
     }
 
-    /**
-     * Checks offset and epoch of a batch whose header is good.
-     *
-     * @param buffer that holds the bytes
-     * @param index where the batch begins
-     * @return {@link BatchDefect#NONE} or the first defect found
-     */
     public static BatchDefect checkPlace(DirectBuffer buffer, int index) {
         final long baseOffset = BatchDescriptor.baseOffset(buffer, index);
         final long lastOffset = BatchDescriptor.lastOffset(buffer, index);
@@ -88,11 +69,7 @@ public final class BatchValidator {
     /**
      * Checks the checksum of a batch whose header is good.
      *
-     * @param buffer that holds the bytes, not a mapped file
-     * @param index where the batch begins
-     * @param size of the batch in bytes
-     * @param checksum to compute with
-     * @return {@link BatchDefect#NONE} or {@link BatchDefect#BAD_CRC}
+     * @param buffer the buffer that holds the bytes, not a mapped file
      */
     public static BatchDefect checkCrc(DirectBuffer buffer, int index, int size, BatchChecksum checksum) {
         final int from = BatchDescriptor.ATTRIBUTES;
@@ -102,14 +79,7 @@ public final class BatchValidator {
                 : BatchDefect.BAD_CRC;
     }
 
-    /**
-     * Checks what the header of a batch that nobody has appended yet says about its records: their offsets are
-     * consecutive, and their time is not that of an append.
-     *
-     * @param buffer that holds the bytes
-     * @param index where the batch begins
-     * @return {@link BatchDefect#NONE} or the first defect found
-     */
+    /** Checks that a producer's batch has consecutive offsets and does not claim append time. */
     public static BatchDefect checkNew(DirectBuffer buffer, int index) {
         final int count = BatchDescriptor.recordCount(buffer, index);
         if (count < 1 || buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) != count - 1) {
@@ -120,15 +90,7 @@ public final class BatchValidator {
 
     /**
      * Walks the records of a batch that {@link #checkNew} has passed: each must fit, its offset delta must be its
-     * number, the greatest timestamp must be the one that the header states, and together they must fill their place.
-     *
-     * @param batch that holds the header
-     * @param index where the batch begins
-     * @param records that holds the uncompressed records: the same buffer, or what came out of a codec
-     * @param from where the first record begins
-     * @param end first index after the last record
-     * @param record to read with
-     * @return {@link BatchDefect#NONE} or the first defect found
+     * number, the largest timestamp must be the one that the header states, and together they must fill their place.
      */
     public static BatchDefect checkRecords(
             DirectBuffer batch, int index, DirectBuffer records, int from, int end, RecordFields record) {

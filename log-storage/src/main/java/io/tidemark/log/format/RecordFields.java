@@ -3,9 +3,8 @@ package io.tidemark.log.format;
 import org.agrona.DirectBuffer;
 
 /**
- * The fields of one record, checked and read in one pass. Every length is checked before it is used. The answer to
- * bytes that are no record is a negative number for {@link #defectOf}; nothing is thrown and nothing allocated. Owned
- * by one thread; used again and again. See {@link RecordDescriptor} for the layout.
+ * Parses and validates one record in a single pass, without throwing or allocating. Errors are negative results for
+ * {@link #defectOf}. Reusable, not thread-safe. See {@link RecordDescriptor} for the layout.
  */
 public final class RecordFields {
     private static final int BAD_LENGTH = -1;
@@ -26,17 +25,15 @@ public final class RecordFields {
     private int headersOffset;
     private int headersCount;
 
-    /** The fields of no record yet. */
     public RecordFields() {}
 
     /**
-     * What a negative answer of {@link #read} means.
+     * Returns what a negative result of {@link #read} means.
      *
-     * @param answer below 0
-     * @return the field that is wrong
+     * @param result below 0
      */
-    public static BatchDefect defectOf(int answer) {
-        return switch (answer) {
+    public static BatchDefect defectOf(int result) {
+        return switch (result) {
             case BAD_TIMESTAMP -> BatchDefect.BAD_RECORD_TIMESTAMP;
             case BAD_OFFSET -> BatchDefect.BAD_RECORD_OFFSET;
             case BAD_KEY -> BatchDefect.BAD_RECORD_KEY;
@@ -50,11 +47,7 @@ public final class RecordFields {
     /**
      * Reads the record that begins at an index, and checks that it is one.
      *
-     * @param buffer that holds the record
-     * @param index where its length field begins
      * @param limit end of the batch, exclusive
-     * @param deltaMin least offset delta that the record may state
-     * @param deltaMax greatest offset delta that the record may state
      * @return the first index after the record, or a negative number for {@link #defectOf}
      */
     public int read(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax) {
@@ -92,10 +85,8 @@ public final class RecordFields {
     }
 
     /**
-     * Reads a number of 32 bits into {@link #number}. Nearly all take one byte or two, and those of a batch mostly the
-     * same: then the processor guesses the branches, and need not wait for one number to know where the next begins.
-     *
-     * @return the first index after it; negative when it has no end before the limit
+     * Reads a varint into {@link #number} and returns the next index, negative if malformed. The one- and two-byte
+     * cases have their own branches, which predict well and avoid a data dependency between fields.
      */
     private int readNumber(DirectBuffer buffer, int index, int limit) {
         if (index < limit) {
@@ -168,35 +159,20 @@ public final class RecordFields {
         return at;
     }
 
-    /**
-     * The difference between the record's timestamp and the base timestamp of its batch.
-     *
-     * @return milliseconds
-     */
     public long timestampDelta() {
         return timestampDelta;
     }
 
-    /**
-     * The difference between the record's offset and the base offset of its batch.
-     *
-     * @return a number of offsets
-     */
     public int offsetDelta() {
         return offsetDelta;
     }
 
-    /**
-     * Where the key begins.
-     *
-     * @return an index in the buffer
-     */
     public int keyOffset() {
         return keyOffset;
     }
 
     /**
-     * The length of the key.
+     * Returns the length of the key.
      *
      * @return bytes, -1 when the key is null
      */
@@ -204,17 +180,12 @@ public final class RecordFields {
         return keyLength;
     }
 
-    /**
-     * Where the value begins.
-     *
-     * @return an index in the buffer
-     */
     public int valueOffset() {
         return valueOffset;
     }
 
     /**
-     * The length of the value.
+     * Returns the length of the value.
      *
      * @return bytes, -1 when the value is null
      */
@@ -222,20 +193,10 @@ public final class RecordFields {
         return valueLength;
     }
 
-    /**
-     * Where the first header begins.
-     *
-     * @return an index in the buffer
-     */
     public int headersOffset() {
         return headersOffset;
     }
 
-    /**
-     * The number of headers.
-     *
-     * @return a count
-     */
     public int headersCount() {
         return headersCount;
     }

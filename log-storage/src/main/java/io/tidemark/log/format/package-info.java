@@ -1,7 +1,8 @@
 /**
- * The bytes of a record batch (Kafka's message format v2, big-endian): layout constants, varints, checksums and the
- * checks that decide whether given bytes are a batch. Pure: no files, no threads, no clocks. Start at
+ * Kafka's record batch format v2: layout, varints, checksums and validation. Uses no files, threads or clocks. Start at
  * {@code BatchDescriptor}.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.log.format;

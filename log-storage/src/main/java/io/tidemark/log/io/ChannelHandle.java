@@ -40,14 +40,6 @@ final class ChannelHandle implements FileHandle {
     private volatile @Nullable AsynchronousFileChannel fsyncChannel;
     private int fsyncs;
 
-    /**
-     * Takes over a channel.
-     *
-     * @param path of the file
-     * @param mode how it was opened
-     * @param channel of the file
-     * @throws IOException when the file has no attributes
-     */
     ChannelHandle(Path path, OpenMode mode, FileChannel channel) throws IOException {
         this.path = path;
         this.mode = mode;
@@ -72,7 +64,8 @@ final class ChannelHandle implements FileHandle {
             final Object key = keyOf(path);
             if (key == null || !key.equals(fileKey)) {
                 again.close();
-                throw new IOException("an interrupt closed the file, which has no name any more: file=" + path, cause);
+                throw new IOException(
+                        "an interrupt closed the file, which has since been moved or deleted: file=" + path, cause);
             }
             channel = again;
         }

@@ -5,49 +5,47 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An open file. Reads and writes name their position and may be done by any thread. Reading and writing are loops
- * inside: they end complete, at the end of the file (reads only), or with an exception.
+ * An open file with thread-safe positional I/O. Reads and writes transfer all bytes unless they throw or a read reaches
+ * the end of the file.
  */
 public interface FileHandle extends Closeable {
     /**
      * Reads until the buffer is full or the file ends.
      *
-     * @param target to fill from its position to its limit
-     * @param position in the file
+     * @param target the buffer to fill from its position to its limit
+     * @param position the position in the file
      * @return number of bytes read, 0 at the end of the file
-     * @throws IOException when the disk cannot read
+     * @throws IOException if a read fails
      */
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Writes all bytes of the buffer.
+     * Writes all remaining bytes of the buffer at a position, extending the file if necessary.
      *
-     * @param source to take from its position to its limit
-     * @param position in the file; the file grows when it ends before
-     * @throws IOException when not all could be written; some may have been
+     * @throws IOException if the write fails, possibly after writing some bytes
      */
     void write(ByteBuffer source, long position) throws IOException;
 
     /**
-     * The size of the file.
+     * Returns the size of the file.
      *
      * @return bytes
-     * @throws IOException when it cannot be had
+     * @throws IOException if it cannot be determined
      */
     long size() throws IOException;
 
     /**
-     * Cuts the file. Nothing happens when it is not longer.
+     * Truncates the file. Has no effect if it is not longer.
      *
      * @param size the new size in bytes
-     * @throws IOException when it cannot be cut
+     * @throws IOException if it cannot be truncated
      */
     void truncate(long size) throws IOException;
 
     /**
-     * Makes the content durable: what was written by {@link #write} and what was stored into mappings.
+     * Flushes all writes to disk, including those made through mappings.
      *
-     * @throws IOException when it may not be durable; asking again proves nothing
+     * @throws IOException if it may not be durable; a successful retry does not imply durability
      */
     void force() throws IOException;
 
@@ -57,7 +55,7 @@ public interface FileHandle extends Closeable {
      * @param size bytes to map, 1 or more; for a read-only mapping not more than the file has
      * @param writable whether the mapping will be stored into
      * @return the mapping, with one reference which the caller releases; it outlives this handle
-     * @throws IOException when it cannot be mapped
+     * @throws IOException if it cannot be mapped
      */
     MappedFile map(int size, boolean writable) throws IOException;
 }

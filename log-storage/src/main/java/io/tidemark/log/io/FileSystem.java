@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What a log asks of a disk. An implementation is used by any thread. Failures are {@link IOException}s;
- * {@link NoSpaceException} when, and only when, there is no space or quota left.
+ * The file operations that a log needs. Implementations must be thread-safe, and must throw {@link NoSpaceException} if
+ * and only if space or quota is exhausted.
  */
 public interface FileSystem {
     /** How a file is opened. */
@@ -18,42 +18,32 @@ public interface FileSystem {
         READ,
         /** An existing file, to be read and written. */
         WRITE,
-        /** A file to be read and written that is made when it is not there. */
+        /** A file to be read and written that is created when it is missing. */
         CREATE,
-        /** A file to be read and written that must not be there yet. */
+        /** A file to be read and written that must not exist yet. */
         CREATE_NEW
     }
 
     /**
      * Opens a file.
      *
-     * @param path of the file
+     * @param path the path of the file
      * @param mode see {@link OpenMode}
      * @return the open file; the caller closes it
-     * @throws IOException when it cannot be opened
+     * @throws IOException if it cannot be opened
      */
     FileHandle open(Path path, OpenMode mode) throws IOException;
 
-    /**
-     * Whether a file or folder is there.
-     *
-     * @param path to look for
-     * @return true when it is
-     */
+    /** Returns whether a file or directory exists. */
     boolean exists(Path path);
 
-    /**
-     * Whether a folder is there.
-     *
-     * @param path to look for
-     * @return true when it is and is a folder
-     */
+    /** Returns whether the path is an existing directory. */
     boolean isDirectory(Path path);
 
     /**
-     * Whether a path is a symbolic link. The default asks the operating system.
+     * Returns whether a path is a symbolic link. The default asks the operating system.
      *
-     * @param path to check
+     * @param path the path to check
      * @return true for a link, whether or not its target exists
      */
     default boolean isSymbolicLink(Path path) {
@@ -61,111 +51,103 @@ public interface FileSystem {
     }
 
     /**
-     * The size of a file.
+     * Returns the size of a file.
      *
-     * @param path of the file
+     * @param path the path of the file
      * @return bytes
-     * @throws IOException when it cannot be had
+     * @throws IOException if it cannot be determined
      */
     long sizeOf(Path path) throws IOException;
 
     /**
-     * The entries of a folder.
+     * Returns the entries of a directory.
      *
-     * @param directory to list
+     * @param directory the directory to list
      * @return full paths, sorted by name
-     * @throws IOException when it cannot be read
+     * @throws IOException if it cannot be read
      */
     List<Path> list(Path directory) throws IOException;
 
-    /**
-     * Makes a folder and those above it; nothing happens when it is there.
-     *
-     * @param directory to make
-     * @throws IOException when it cannot be made
-     */
+    /** Creates a directory and its parents, unless it exists. */
     void createDirectories(Path directory) throws IOException;
 
     /**
-     * Renames a file or folder at once, replacing a file of the new name.
+     * Atomically renames a file or directory, replacing any file at the target.
      *
      * @param from the old path
      * @param to the new path
-     * @throws IOException when it cannot be renamed
+     * @throws IOException if it cannot be renamed
      */
     void rename(Path from, Path to) throws IOException;
 
     /**
-     * Deletes a file or an empty folder.
+     * Deletes a file or empty directory, and returns whether it existed.
      *
-     * @param path to delete
-     * @return false when it was not there
-     * @throws IOException when it is there and cannot be deleted
+     * @throws IOException if it exists and cannot be deleted
      */
     boolean delete(Path path) throws IOException;
 
     /**
-     * Makes earlier creations, renamings and deletions in a folder durable.
+     * Makes earlier creations, renamings and deletions in a directory durable.
      *
-     * @param directory whose entries changed
-     * @throws IOException when they may not be durable
+     * @param directory the directory whose entries changed
+     * @throws IOException if they may not be durable
      */
     void syncDirectory(Path directory) throws IOException;
 
     /**
-     * Takes the lock that a file stands for, against other processes and against others in this JVM.
+     * Locks a file against other processes and other users in this JVM, creating it if necessary.
      *
-     * @param path of the lock file, made when it is not there
-     * @return to be closed to give the lock back
-     * @throws LockHeldException when somebody else holds it
-     * @throws IOException when the file cannot be opened or locked
+     * @return a handle that releases the lock when closed
+     * @throws LockHeldException if the lock is already held
+     * @throws IOException if the file cannot be opened or locked
      */
     Closeable lock(Path path) throws IOException;
 
     /**
-     * Names this start of the machine: as long as it is the same, the page cache has not been lost.
+     * Identifies the current boot. The page cache does not survive a change of this value.
      *
      * @return a text that changes with every boot, empty when it is not known
      */
     String bootId();
 
     /**
-     * Names the mount that a folder lies on.
+     * Identifies the mount that contains a directory.
      *
-     * @param directory that exists
+     * @param directory the directory that exists
      * @return a text that never repeats after an unmount within one boot; empty if that cannot be guaranteed
      */
     String mountId(Path directory);
 
     /**
-     * When the content of a file last changed.
+     * Returns when the content of a file last changed.
      *
-     * @param path of the file
+     * @param path the path of the file
      * @return milliseconds since the epoch, by the clock of the machine at that time
-     * @throws IOException when it cannot be had
+     * @throws IOException if it cannot be determined
      */
     long lastModifiedMs(Path path) throws IOException;
 
     /**
-     * How much more can be written to the disk that holds a folder.
+     * Returns how much more can be written to the disk that holds a directory.
      *
-     * @param directory that exists
+     * @param directory the directory that exists
      * @return bytes
-     * @throws IOException when it cannot be had
+     * @throws IOException if it cannot be determined
      */
     long usableBytes(Path directory) throws IOException;
 
     /**
-     * The size of the disk that holds a folder.
+     * Returns the size of the disk that holds a directory.
      *
-     * @param directory that exists
+     * @param directory the directory that exists
      * @return bytes
-     * @throws IOException when it cannot be had
+     * @throws IOException if it cannot be determined
      */
     long totalBytes(Path directory) throws IOException;
 
     /**
-     * A fresh id for a folder.
+     * Returns a fresh id for a directory.
      *
      * @return an id that was never returned before
      */

@@ -2,12 +2,12 @@ package io.tidemark.log.io;
 
 import java.io.IOException;
 
-/** A lock is held by another process, or by somebody else in this JVM. */
+/** Thrown when a lock is held by another process or another user in this JVM. */
 public final class LockHeldException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The lock that is held.
+     * Creates the exception.
      *
      * @param message which one
      */

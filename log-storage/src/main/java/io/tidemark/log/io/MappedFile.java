@@ -6,9 +6,8 @@ import java.nio.ByteBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A mapping of a file with counted references: it begins with one, and the last {@link #release()} unmaps it, at once
- * and not when the garbage collector likes. Touching an unmapped page kills the JVM, so whoever reads or stores holds a
- * reference meanwhile. Any thread.
+ * A thread-safe, reference-counted file mapping. The count starts at one, and the last {@link #release()} unmaps
+ * immediately. Accessing an unmapped page crashes the JVM, so hold a reference during every access.
  */
 public final class MappedFile {
     private static final VarHandle REFERENCES;
@@ -29,10 +28,10 @@ public final class MappedFile {
     private volatile int references = 1;
 
     /**
-     * Takes over a mapping.
+     * Takes ownership of a mapping.
      *
-     * @param bytes what is mapped
-     * @param unmap gives the mapping back; called by the thread that released the last reference, and by nobody else
+     * @param bytes the mapped memory
+     * @param unmap called once, by the thread that releases the last reference
      */
     public MappedFile(ByteBuffer bytes, Runnable unmap) {
         this.bytes = bytes;
@@ -41,7 +40,7 @@ public final class MappedFile {
     }
 
     /**
-     * The mapped bytes.
+     * Returns the mapped bytes.
      *
      * @return a buffer over the whole mapping, to be touched with a reference held only
      */
@@ -50,7 +49,7 @@ public final class MappedFile {
     }
 
     /**
-     * A new view for writing to a channel.
+     * Returns a new view for writing to a channel.
      *
      * @return a read-only view of the whole mapping, to be touched with a reference held only
      */
@@ -58,11 +57,7 @@ public final class MappedFile {
         return bytes.asReadOnlyBuffer();
     }
 
-    /**
-     * Takes a reference.
-     *
-     * @return false when the mapping is gone
-     */
+    /** Acquires a reference, or returns false if the file is already unmapped. */
     public boolean tryRetain() {
         int current;
         do {
@@ -75,9 +70,9 @@ public final class MappedFile {
     }
 
     /**
-     * Gives a reference back; the last one unmaps.
+     * Releases a reference, and unmaps if it was the last.
      *
-     * @throws IllegalStateException when there was none
+     * @throws IllegalStateException if there was none
      */
     public void release() {
         int current;
@@ -93,7 +88,7 @@ public final class MappedFile {
     }
 
     /**
-     * Whether the mapping is gone.
+     * Returns whether the mapping is gone.
      *
      * @return true after the last release
      */

@@ -2,22 +2,22 @@ package io.tidemark.log.io;
 
 import java.io.IOException;
 
-/** The file system is full, or its quota is used up. */
+/** Thrown when the file system is full or a quota is exhausted. */
 public final class NoSpaceException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * What could not be written.
+     * Creates the exception.
      *
      * @param message which file
-     * @param cause what the system said
+     * @param cause the cause
      */
     public NoSpaceException(String message, IOException cause) {
         super(message, cause);
     }
 
     /**
-     * What could not be written.
+     * Creates the exception.
      *
      * @param message which file
      */

@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The file system of the machine, by {@code java.nio}. Has no state. */
+/** The local file system, accessed through {@code java.nio}. Stateless. */
 public final class SystemFileSystem implements FileSystem {
     private static final Set<StandardOpenOption> READ = Set.of(StandardOpenOption.READ);
     private static final Set<StandardOpenOption> WRITE = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -28,7 +28,7 @@ public final class SystemFileSystem implements FileSystem {
 
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** The file system of the machine. */
+    /** Creates an instance. */
     public SystemFileSystem() {}
 
     @Override
@@ -46,13 +46,7 @@ public final class SystemFileSystem implements FileSystem {
         }
     }
 
-    /**
-     * Tells a full disk from other failures: Java has no type for it.
-     *
-     * @param path of the file
-     * @param e what Java says
-     * @return the same, or a {@link NoSpaceException}
-     */
+    /** Tells a full disk from other failures: Java has no type for it. */
     static IOException translated(Path path, IOException e) {
         final String text = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
         if (text.contains("no space left") || text.contains("quota exceeded") || text.contains("not enough space")) {
@@ -108,7 +102,7 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        // Unlike a FileChannel, this channel ignores interrupts. Its force runs on the calling thread.
+        // Unlike a FileChannel, this channel ignores interrupts. Its fsync runs on the calling thread.
         try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -150,10 +144,10 @@ public final class SystemFileSystem implements FileSystem {
     @Override
     public long usableBytes(Path directory) throws IOException {
         // Not by a FileStore, which reads the table of all mounts each time.
-        final File folder = directory.toFile();
-        final long usable = folder.getUsableSpace();
-        if (usable == 0 && folder.getTotalSpace() == 0) {
-            throw new IOException("free space cannot be had: folder=" + directory);
+        final File file = directory.toFile();
+        final long usable = file.getUsableSpace();
+        if (usable == 0 && file.getTotalSpace() == 0) {
+            throw new IOException("free space cannot be determined: directory=" + directory);
         }
         return usable;
     }
@@ -162,7 +156,7 @@ public final class SystemFileSystem implements FileSystem {
     public long totalBytes(Path directory) throws IOException {
         final long total = directory.toFile().getTotalSpace();
         if (total == 0) {
-            throw new IOException("size of the disk cannot be had: folder=" + directory);
+            throw new IOException("size of the disk cannot be determined: directory=" + directory);
         }
         return total;
     }

@@ -1,7 +1,6 @@
 /**
- * The seam between the log and the disk: {@code FileSystem} and what it hands out. {@code SystemFileSystem} is the only
- * place of this module that touches {@code java.nio.file.Files}; tests pass in one that fails and forgets. Any thread,
- * unless a type says otherwise.
+ * The file system abstraction used by the log. {@code SystemFileSystem} is the real implementation; tests substitute
+ * one that injects faults. Types are thread-safe unless stated otherwise.
  */
 @NullMarked
 package io.tidemark.log.io;

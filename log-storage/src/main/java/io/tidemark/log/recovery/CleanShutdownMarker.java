@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the marker of a clean stop says about the logs of a folder, by the names of their folders.
+ * The contents of the clean shutdown marker, keyed by log directory name.
  *
  * @param unrecovered logs that were left by a stop that was not clean, and not opened since
  * @param sizes bytes of the segments of each log that was closed; a log of an older marker has none
@@ -17,12 +17,6 @@ public record CleanShutdownMarker(Set<String> unrecovered, Map<String, Long> siz
     private static final String UNRECOVERED = "unrecovered=";
     private static final String SIZE = "sizeBytes.";
 
-    /**
-     * The text of the marker.
-     *
-     * @param state of the folder: the last run and the last incarnation
-     * @return lines {@code name=value}
-     */
     String encode(StoreState state) {
         final StringBuilder text = new StringBuilder("version=1\n");
         text.append(incarnationLine(state)).append('\n');
@@ -44,13 +38,7 @@ public record CleanShutdownMarker(Set<String> unrecovered, Map<String, Long> siz
         return "incarnation=" + state.incarnation();
     }
 
-    /**
-     * Parses the text of a marker.
-     *
-     * @param text lines
-     * @param state of the folder, whose run and incarnation it must name
-     * @return what it says; null when it is that of another run, incarnation or version
-     */
+    /** Returns null if the marker belongs to another run, incarnation or version. */
     static @Nullable CleanShutdownMarker parse(String text, StoreState state) {
         final Set<String> unrecovered = new HashSet<>();
         final Map<String, Long> sizes = new HashMap<>();

@@ -3,11 +3,11 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.retention.WallClockHistory;
 
 /**
- * What a store's clock said when it was noted last.
+ * A persisted reading of the store clock.
  *
- * @param timeMs how long the store had been used
- * @param nanoTime what the monotonic clock said, which goes on until the machine is started anew
- * @param wallClock what the wall clock has shown
+ * @param timeMs total time in use
+ * @param nanoTime the monotonic clock, comparable until a reboot
+ * @param wallClock the history of wall clock changes
  */
 public record ClockCheckpoint(long timeMs, long nanoTime, WallClockHistory wallClock) {
     /** A store that was never used. */

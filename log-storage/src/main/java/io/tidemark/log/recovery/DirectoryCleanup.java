@@ -2,53 +2,38 @@ package io.tidemark.log.recovery;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.DeferredFileCleanup;
-import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Removes what a crash left in a log's folder: files that were to be deleted, half-written ones, and what belongs to a
- * segment that is not there. Files of other names are left alone.
- */
+/** Removes deleted, temporary and orphaned segment files left by a crash. Unknown and leased files are kept. */
 final class DirectoryCleanup {
     /** Suffixes of the files that belong to a segment beside the batches. */
     static final List<String> DERIVED = List.of(
             SegmentFileName.INDEX, SegmentFileName.TIME_INDEX, SegmentFileName.SUMMARY, SegmentFileName.TRUNCATED);
 
-    private final SegmentDirectory folder;
-    private final DeferredFileCleanup dying;
+    private final SegmentDirectory logDir;
+    private final DeferredFileCleanup cleanup;
 
-    /**
-     * Tidying of a folder.
-     *
-     * @param folder to tidy
-     * @param dying files that are still leased; they are left alone
-     */
-    DirectoryCleanup(SegmentDirectory folder, DeferredFileCleanup dying) {
-        this.folder = folder;
-        this.dying = dying;
+    DirectoryCleanup(SegmentDirectory logDir, DeferredFileCleanup cleanup) {
+        this.logDir = logDir;
+        this.cleanup = cleanup;
     }
 
-    /**
-     * Tidies up.
-     *
-     * @return the segments' files, by base offset
-     * @throws IOException when the folder cannot be read, or a left-over cannot be deleted
-     */
     List<Path> segmentFiles() throws IOException {
-        final FileSystem fileSystem = folder.fileSystem();
+        final FileSystem fileSystem = logDir.fileSystem();
         final List<Path> logs = new ArrayList<>();
-        for (final Path path : fileSystem.list(folder.directory())) {
+        for (final Path path : fileSystem.list(logDir.directory())) {
             final String name = path.getFileName().toString();
             if (fileSystem.isDirectory(path)) {
                 continue;
             }
             if (SegmentFileName.baseOffset(name, SegmentFileName.LOG) >= 0) {
                 logs.add(path);
-            } else if (isLeftOver(name) && !dying.isPending(path)) {
+            } else if (isLeftOver(name) && !cleanup.isPending(path)) {
                 fileSystem.delete(path);
             }
         }
@@ -62,7 +47,7 @@ final class DirectoryCleanup {
         for (final String suffix : DERIVED) {
             final long baseOffset = SegmentFileName.baseOffset(name, suffix);
             if (baseOffset >= 0) {
-                return !folder.fileSystem().exists(folder.path(baseOffset, SegmentFileName.LOG));
+                return !logDir.fileSystem().exists(logDir.path(baseOffset, SegmentFileName.LOG));
             }
         }
         return false;

@@ -13,38 +13,28 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the history of epochs of a log and proves it against the batches: the batch at each start must carry the epoch
- * and the one before it the epoch before. As epochs never go down within a log, this proves every batch in between, for
- * two look-ups per entry. A history that fails the proof is rebuilt from the headers. An epoch without records is not
- * part of it: a process that was started anew never goes on with an epoch.
+ * Loads the leader epoch checkpoint and verifies the batches on both sides of each epoch boundary. Epochs never
+ * decrease, so this verifies all batches in between. On a mismatch the history is rebuilt from the headers. Epochs
+ * without records are omitted, because a restarted process never resumes an epoch.
  */
 public final class EpochHistory {
-    /** Name of the file in the log's folder; Kafka's. */
+    /** Name of the file in the log's directory; Kafka's. */
     public static final String FILE_NAME = "leader-epoch-checkpoint";
 
-    private final SegmentDirectory folder;
+    private final SegmentDirectory logDir;
     private final Path path;
     private long foundBase;
     private int foundEpoch;
 
-    /**
-     * The history of one log.
-     *
-     * @param folder of the log
-     */
-    public EpochHistory(SegmentDirectory folder) {
-        this.folder = folder;
-        this.path = folder.directory().resolve(FILE_NAME);
+    public EpochHistory(SegmentDirectory logDir) {
+        this.logDir = logDir;
+        this.path = logDir.directory().resolve(FILE_NAME);
     }
 
-    /**
-     * Reads the file.
-     *
-     * @return what it says; null when it is missing, unreadable or impossible
-     */
+    /** Returns null if the file is missing, unreadable or invalid. */
     public @Nullable LeaderEpochs load() {
         try {
-            final String text = SmallFile.read(folder.fileSystem(), path);
+            final String text = SmallFile.read(logDir.fileSystem(), path);
             return text == null ? null : LeaderEpochs.parse(text);
         } catch (final IOException e) {
             // Derived from the batches: rebuilt below when it cannot be read.
@@ -52,24 +42,12 @@ public final class EpochHistory {
         }
     }
 
-    /**
-     * Replaces the file durably.
-     *
-     * @param epochs what it shall say
-     * @throws IOException when it may not be durable
-     */
+    /** Replaces the file durably. */
     public void store(LeaderEpochs epochs) throws IOException {
-        SmallFile.replace(folder.fileSystem(), path, epochs.encode());
+        SmallFile.replace(logDir.fileSystem(), path, epochs.encode());
     }
 
-    /**
-     * Whether the batches of a log carry the epochs that a history says.
-     *
-     * @param view of the log
-     * @param epochs to prove
-     * @return false when any batch contradicts
-     */
-    public boolean isProved(LogView view, LeaderEpochs epochs) {
+    public boolean matchesLog(LogView view, LeaderEpochs epochs) {
         final long end = view.endOffset();
         final int withRecords = epochs.count();
         if (withRecords > 0 && epochs.startOffset(withRecords - 1) >= end) {
@@ -89,7 +67,7 @@ public final class EpochHistory {
             if (!find(view, start) || foundBase != start || foundEpoch != epochs.epoch(i)) {
                 return false;
             }
-            // In front of a gap there is no batch to ask.
+            // A gap has no preceding batch to check.
             if (!find(view, start - 1) || (foundBase != start && foundEpoch != epochs.epoch(i - 1))) {
                 return false;
             }
@@ -118,18 +96,11 @@ public final class EpochHistory {
         return false;
     }
 
-    /**
-     * Builds the history from all batches, read through the channel.
-     *
-     * @param view of the log
-     * @return a new history, without epochs that ended before the log's start
-     * @throws IOException when a segment cannot be read
-     */
     public LeaderEpochs rebuild(LogView view) throws IOException {
         LeaderEpochs epochs = LeaderEpochs.EMPTY;
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
-            try (FileHandle file = folder.fileSystem().open(segment.path(), OpenMode.READ)) {
+            try (FileHandle file = logDir.fileSystem().open(segment.path(), OpenMode.READ)) {
                 final BatchScanner scanner = new BatchScanner(file, 0, segment.size(), false);
                 while (scanner.next()) {
                     epochs = epochs.with(scanner.leaderEpoch(), scanner.baseOffset());

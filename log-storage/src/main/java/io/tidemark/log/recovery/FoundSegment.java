@@ -5,15 +5,15 @@ import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
-import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.TimeIndex;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A segment file met while a folder is opened. Used by one thread. */
+/** A segment file found during recovery. Not thread-safe. */
 final class FoundSegment {
     /** First offset that it may hold. */
     final long baseOffset;
@@ -32,37 +32,21 @@ final class FoundSegment {
 
     private final SegmentDirectory directory;
 
-    /**
-     * A file.
-     *
-     * @param directory that holds it
-     * @param path of the file, whose name is one of a segment
-     */
     FoundSegment(SegmentDirectory directory, Path path) {
         this.directory = directory;
         this.path = path;
         this.baseOffset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.LOG);
     }
 
-    /**
-     * The file that says where the segment ends while a dead tail is left.
-     *
-     * @return a path
-     */
     Path markPath() {
         return directory.path(baseOffset, SegmentFileName.TRUNCATED);
     }
 
-    /**
-     * Whether its batches were checked.
-     *
-     * @return true when an index was built or loaded
-     */
     boolean isScanned() {
         return index != null;
     }
 
-    /** Loads the index, or builds it when its file is no good. */
+    /** Loads the index, or builds it when its file is invalid. */
     void load() {
         index = new Segment(directory, baseOffset, size, null, null, false).index();
     }
@@ -75,7 +59,7 @@ final class FoundSegment {
     }
 
     /**
-     * The last entry of the loaded index.
+     * Returns the last entry of the loaded index.
      *
      * @return an entry or {@link OffsetIndex#NO_ENTRY}
      */
@@ -83,30 +67,17 @@ final class FoundSegment {
         return index == null ? OffsetIndex.NO_ENTRY : index.floorByPosition(Integer.MAX_VALUE);
     }
 
-    /**
-     * Makes the segment end durably at a size: by cutting the file, or by a mark while somebody in this JVM still
-     * holds a lease from before.
-     *
-     * @param dying what is still to be done with files that are leased
-     * @param bytes new size
-     * @param endOffset end of the segment
-     * @throws IOException when it may not be durable
-     */
-    void cut(DeferredFileCleanup dying, int bytes, long endOffset) throws IOException {
+    /** Durably truncates the segment, or writes a truncation marker if it is still leased in this JVM. */
+    void cut(DeferredFileCleanup cleanup, int bytes, long endOffset) throws IOException {
         final FileSystem fileSystem = directory.fileSystem();
-        if (dying.isPending(path)) {
+        if (cleanup.isPending(path)) {
             new TruncationMarker(endOffset, bytes).write(fileSystem, markPath());
-            dying.add(path, List.of(), isLeased -> directory.cutTail(baseOffset, bytes, isLeased));
+            cleanup.add(path, List.of(), isLeased -> directory.cutTail(baseOffset, bytes, isLeased));
         } else {
             directory.cutTail(baseOffset, bytes, false);
         }
     }
 
-    /**
-     * Deletes the segment's files, the one with the batches first.
-     *
-     * @throws IOException when one is there and cannot be deleted
-     */
     void delete() throws IOException {
         directory.fileSystem().delete(path);
         for (final String suffix : DirectoryCleanup.DERIVED) {

@@ -1,11 +1,11 @@
 package io.tidemark.log.recovery;
 
-/** How a log was left, which decides how much of it is believed. */
+/** How a log was last stopped, which determines how much must be validated. */
 public enum LastStop {
-    /** Everything was forced and cut: nothing needs to be scanned. */
+    /** Everything was flushed and truncated: nothing needs to be scanned. */
     CLEAN,
-    /** The process ended, but the machine went on: the page cache kept what was stored. */
+    /** The process crashed, but the page cache survived. */
     PROCESS_ENDED,
-    /** The machine may have stopped: what was not forced may be there, or not, in any mixture. */
+    /** The machine may have crashed, so any part of the unflushed data may be missing. */
     MACHINE_ENDED
 }

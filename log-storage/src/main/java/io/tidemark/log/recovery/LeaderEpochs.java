@@ -22,37 +22,30 @@ public final class LeaderEpochs {
         this.starts = starts;
     }
 
-    /**
-     * The number of entries.
-     *
-     * @return a count
-     */
     public int count() {
         return epochs.length;
     }
 
     /**
-     * The epoch of an entry.
+     * Returns the epoch of an entry.
      *
      * @param number 0 is the oldest
-     * @return an epoch
      */
     public int epoch(int number) {
         return epochs[number];
     }
 
     /**
-     * The first offset of an entry.
+     * Returns the first offset of an entry.
      *
      * @param number 0 is the oldest
-     * @return an offset
      */
     public long startOffset(int number) {
         return starts[number];
     }
 
     /**
-     * The last epoch that began.
+     * Returns the last epoch that began.
      *
      * @return an epoch, {@link Log#NO_EPOCH} when there is none
      */
@@ -60,13 +53,7 @@ public final class LeaderEpochs {
         return epochs.length == 0 ? Log.NO_EPOCH : epochs[epochs.length - 1];
     }
 
-    /**
-     * The history with one more epoch. Earlier epochs that would begin at or after it had no records and go.
-     *
-     * @param epoch that begins
-     * @param startOffset where it begins
-     * @return this when the epoch is not above the latest
-     */
+    /** Adds an epoch unless it is at or below the latest, dropping earlier epochs that have no records. */
     public LeaderEpochs with(int epoch, long startOffset) {
         if (epoch <= latest()) {
             return this;
@@ -82,12 +69,7 @@ public final class LeaderEpochs {
         return new LeaderEpochs(moreEpochs, moreStarts);
     }
 
-    /**
-     * The history without what begins at or after an offset.
-     *
-     * @param endOffset new end of the log
-     * @return this when nothing begins there
-     */
+    /** Drops the epochs that start at or after an offset. */
     public LeaderEpochs truncatedTo(long endOffset) {
         int kept = epochs.length;
         while (kept > 0 && starts[kept - 1] >= endOffset) {
@@ -101,9 +83,6 @@ public final class LeaderEpochs {
     /**
      * The history without epochs that ended at or before an offset. The one that holds the offset keeps its own start,
      * which a batch that reaches across the offset may need.
-     *
-     * @param logStartOffset first offset kept
-     * @return this when nothing ended there
      */
     public LeaderEpochs startingAt(long logStartOffset) {
         int gone = 0;
@@ -117,30 +96,17 @@ public final class LeaderEpochs {
                         Arrays.copyOfRange(starts, gone, starts.length));
     }
 
-    /**
-     * Where an epoch ends.
-     *
-     * @param epoch asked for
-     * @param logStartOffset first offset kept
-     * @param logEndOffset next offset to be written
-     * @return the greatest known epoch that is not above it, and where that ends
-     */
     public EpochEnd endOf(int epoch, long logStartOffset, long logEndOffset) {
         int number = epochs.length - 1;
         while (number >= 0 && epochs[number] > epoch) {
             number--;
         }
-        // Each fetch asks. Made in one place only, the answer is no object once the caller is compiled.
+        // Called for every fetch. A single allocation site lets escape analysis remove the result object.
         final int found = number < 0 ? Log.NO_EPOCH : epochs[number];
         final long next = number + 1 < epochs.length ? starts[number + 1] : logEndOffset;
         return new EpochEnd(found, number < 0 ? logStartOffset : next);
     }
 
-    /**
-     * The text of the file.
-     *
-     * @return lines
-     */
     public String encode() {
         final StringBuilder text =
                 new StringBuilder().append("0\n").append(epochs.length).append('\n');
@@ -153,7 +119,6 @@ public final class LeaderEpochs {
     /**
      * Parses the text of the file.
      *
-     * @param text of the file
      * @return the history; null when anything in it is not as it should be
      */
     public static @Nullable LeaderEpochs parse(String text) {

@@ -22,16 +22,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the folder of a log. After a clean stop only the headers behind the last index entry are looked at. Otherwise
- * every batch of the segments at and behind the recovery point is read through the channel and checked for order, epoch
- * order and checksum; behind the last good one the log is cut, forced, and what follows is removed back to front. A bad
- * batch below the recovery point is damage and is reported, not cut. Neither is an unsupported batch with a valid
- * checksum. Used once, by one thread.
+ * Recovers a log directory. After a clean shutdown only the headers after the last index entry are read. Otherwise the
+ * segments from the recovery point on are checked for offset order, epoch order and checksums; the log is truncated and
+ * flushed after the last valid batch, and later segments are removed from last to first. Corruption below the recovery
+ * point and unsupported batches with a valid checksum are reported, never truncated. Single use, one thread.
  */
 public final class LogRecovery {
-    private final SegmentDirectory folder;
+    private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
-    private final DeferredFileCleanup dying;
+    private final DeferredFileCleanup cleanup;
     private final LastStop lastStop;
     private final long recoveryPoint;
     private final boolean isImported;
@@ -46,34 +45,26 @@ public final class LogRecovery {
     private long cutBytes;
     private int droppedSegments;
 
-    /**
-     * A recovery that has not begun.
-     *
-     * @param folder of the log; it exists
-     * @param dying what is still to be done with files that are leased
-     * @param lastStop how the log was left
-     * @param recoveryPoint end of what is said to be durable
-     * @param isImported whether the log was written elsewhere, so that gaps are no sign of a crash
-     */
     public LogRecovery(
-            SegmentDirectory folder, DeferredFileCleanup dying, LastStop lastStop, long recoveryPoint, boolean isImported) {
+            SegmentDirectory logDir,
+            DeferredFileCleanup cleanup,
+            LastStop lastStop,
+            long recoveryPoint,
+            boolean isImported) {
         this.isImported = isImported;
-        this.folder = folder;
-        this.fileSystem = folder.fileSystem();
-        this.dying = dying;
+        this.logDir = logDir;
+        this.fileSystem = logDir.fileSystem();
+        this.cleanup = cleanup;
         this.lastStop = lastStop;
         this.recoveryPoint = recoveryPoint;
-        this.history = new EpochHistory(folder);
+        this.history = new EpochHistory(logDir);
     }
 
     /**
      * Opens the log.
      *
-     * @param logStartOffset where the log was told to begin; it does not begin behind the end that is found
-     * @param closedSizeBytes bytes that it had when it was closed, 0 when nobody knows
-     * @return the log, with at least one segment
-     * @throws IOException when the disk fails
-     * @throws CorruptLogException when there is damage below the recovery point, or bytes are missing
+     * @param closedSizeBytes bytes that it had when it was closed, 0 if unknown
+     * @throws CorruptLogException if there is corruption below the recovery point, or bytes are missing
      */
     public RecoveredLog open(long logStartOffset, long closedSizeBytes) throws IOException {
         startOffset = logStartOffset;
@@ -84,7 +75,7 @@ public final class LogRecovery {
             return log;
         } finally {
             if (!isOpen && begun != null) {
-                // Proving the epochs has mapped segments that nobody will close.
+                // Release the segments that were mapped to verify the epochs.
                 begun.retire();
             }
         }
@@ -94,7 +85,7 @@ public final class LogRecovery {
         findSegments();
         final long sizeBytes = found.stream().mapToLong(segment -> segment.size).sum();
         if (sizeBytes < closedSizeBytes) {
-            throw MissingMarker.refuse(fileSystem, folder.directory(), sizeBytes, closedSizeBytes);
+            throw MissingMarker.reject(fileSystem, logDir.directory(), sizeBytes, closedSizeBytes);
         }
         if (found.isEmpty()) {
             return openEmpty();
@@ -104,26 +95,26 @@ public final class LogRecovery {
     }
 
     private RecoveredLog openEmpty() throws IOException {
-        final Segment segment = Segment.empty(folder, startOffset);
+        final Segment segment = Segment.empty(logDir, startOffset);
         fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
         final LogView view = new LogView(new Segment[] {segment}, 0, startOffset, startOffset);
         return new RecoveredLog(view, LeaderEpochs.EMPTY, true, startOffset, reportOfEnd(startOffset));
     }
 
-    /** What is to be said of a log of which nothing was scanned. */
+    /** Builds the report for a log that was not scanned. */
     private RecoveryReport reportOfEnd(long endOffset) {
         final long lost = lostOffsets(endOffset);
         return lost == 0 ? RecoveryReport.NOTHING : new RecoveryReport(false, 0, 0, 0, lost);
     }
 
-    /** Nothing below the recovery point can go by a crash; what is below the log's start nobody misses. */
+    /** Counts missing offsets between the log start and the recovery point, which a crash cannot explain. */
     private long lostOffsets(long endOffset) {
         return Math.max(0, recoveryPoint - Math.max(startOffset, endOffset));
     }
 
     private void findSegments() throws IOException {
-        for (final Path log : new DirectoryCleanup(folder, dying).segmentFiles()) {
-            final FoundSegment segment = new FoundSegment(folder, log);
+        for (final Path log : new DirectoryCleanup(logDir, cleanup).segmentFiles()) {
+            final FoundSegment segment = new FoundSegment(logDir, log);
             final TruncationMarker mark = TruncationMarker.read(fileSystem, segment.markPath());
             final long size = fileSystem.sizeOf(log);
             if (size > Integer.MAX_VALUE) {
@@ -133,18 +124,18 @@ public final class LogRecovery {
             segment.size = (int) size;
             if (mark != null) {
                 segment.size = (int) Math.min(size, mark.sizeBytes());
-                segment.cut(dying, segment.size, mark.endOffset());
+                segment.cut(cleanup, segment.size, mark.endOffset());
             }
             found.add(segment);
         }
     }
 
-    /** Believes sizes and looks at the last headers; null when they do not fit. */
+    /** Trusts sizes and reads the last headers; null when they do not fit. */
     private @Nullable RecoveredLog openCleanly() throws IOException {
         final FoundSegment last = found.get(found.size() - 1);
         last.load();
         if (!findEnd(last)) {
-            // An index whose last entry is wrong says nothing about the batches.
+            // A bad index entry does not imply that the batches are corrupt.
             last.rebuild();
             if (!findEnd(last)) {
                 return null;
@@ -154,7 +145,7 @@ public final class LogRecovery {
         final LeaderEpochs stored = history.load();
         if (stored != null) {
             final LeaderEpochs epochs = stored.truncatedTo(view.endOffset()).startingAt(view.startOffset());
-            if (history.isProved(view, epochs)) {
+            if (history.matchesLog(view, epochs)) {
                 final boolean isStored = epochs.count() == stored.count();
                 return new RecoveredLog(view, epochs, isStored, view.endOffset(), reportOfEnd(view.endOffset()));
             }
@@ -162,7 +153,7 @@ public final class LogRecovery {
         return new RecoveredLog(view, history.rebuild(view), false, view.endOffset(), reportOfEnd(view.endOffset()));
     }
 
-    /** Goes from the last index entry to the end of the segment; false when there are no batches all the way. */
+    /** Scans from the last index entry, and returns whether valid batches reach the segment end. */
     private boolean findEnd(FoundSegment last) throws IOException {
         expectedOffset = last.baseOffset;
         try (FileHandle file = fileSystem.open(last.path, OpenMode.READ)) {
@@ -186,7 +177,7 @@ public final class LogRecovery {
         for (int i = 0; i < segments.length; i++) {
             final FoundSegment each = found.get(i);
             final boolean sealed = i < segments.length - 1 && (closedAreSealed || !each.isScanned());
-            segments[i] = new Segment(folder, each.baseOffset, each.size, each.index, each.times, sealed);
+            segments[i] = new Segment(logDir, each.baseOffset, each.size, each.index, each.times, sealed);
             if (lastStop == LastStop.PROCESS_ENDED && !sealed) {
                 segments[i].doubt(each.doubtFrom, each.size);
             }
@@ -199,8 +190,8 @@ public final class LogRecovery {
 
     private RecoveredLog recover() throws IOException {
         int first = 0;
-        // A segment that was forced to its end is cut when the next one begins, and the cut is as durable as what is
-        // forced of that one: nothing yet, where the recovery point is where it begins (seed 1261).
+        // A segment's trim becomes durable only with the first flush of its successor, so it is also scanned when the
+        // recovery point equals the successor's base offset.
         while (first < found.size() - 1 && found.get(first + 1).baseOffset < recoveryPoint) {
             first++;
         }
@@ -211,11 +202,11 @@ public final class LogRecovery {
                 drop(i + 1);
             }
         }
-        // A segment that is still empty is a promise too: behind a gap the log had ended at its base.
+        // An empty last segment shows that the log had reached its base offset.
         final long lost = lostOffsets(Math.max(expectedOffset, found.get(found.size() - 1).baseOffset));
         dropEmptyEnd();
         expectedOffset = Math.max(expectedOffset, found.get(found.size() - 1).baseOffset);
-        fileSystem.syncDirectory(folder.directory());
+        fileSystem.syncDirectory(logDir.directory());
         final LogView view = view(false);
         final LeaderEpochs stored = history.load();
         final LeaderEpochs epochs = epochsAfterScan(view, stored, scanStart);
@@ -223,7 +214,7 @@ public final class LogRecovery {
         return new RecoveredLog(view, epochs, false, Math.min(recoveryPoint, view.endOffset()), report);
     }
 
-    /** What the file said about the part that was not scanned, and what the scan saw. */
+    /** Merges the stored epochs of the unscanned part with those found by the scan. */
     private LeaderEpochs epochsAfterScan(LogView view, @Nullable LeaderEpochs stored, long scanStart)
             throws IOException {
         LeaderEpochs epochs = stored == null ? LeaderEpochs.EMPTY : stored.truncatedTo(scanStart);
@@ -231,15 +222,15 @@ public final class LogRecovery {
             epochs = epochs.with(scannedEpochs.epoch(i), scannedEpochs.startOffset(i));
         }
         epochs = epochs.startingAt(view.startOffset());
-        return history.isProved(view, epochs) ? epochs : history.rebuild(view);
+        return history.matchesLog(view, epochs) ? epochs : history.rebuild(view);
     }
 
-    /** Checks one segment; false when nothing behind it may stay. */
+    /** Checks one segment; false when nothing after it may stay. */
     private boolean scan(int number) throws IOException {
         final FoundSegment segment = found.get(number);
         final boolean isLast = number == found.size() - 1;
         final long nextBase = isLast ? Long.MAX_VALUE : found.get(number + 1).baseOffset;
-        final IndexBuilder builder = new IndexBuilder(folder, segment.baseOffset);
+        final IndexBuilder builder = new IndexBuilder(logDir, segment.baseOffset);
         segment.index = builder.index();
         segment.times = builder.times();
         try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ)) {
@@ -289,19 +280,19 @@ public final class LogRecovery {
 
     private @Nullable String orderProblem(BatchScanner scanner, long nextBase) {
         if (scanner.baseOffset() < expectedOffset) {
-            return "field=baseOffset is below the end of the batch before, stored=" + scanner.baseOffset();
+            return "field=baseOffset is below the end of the previous batch, stored=" + scanner.baseOffset();
         }
         if (scanner.lastOffset() >= nextBase) {
             return "field=baseOffset lets the batch reach into the next segment, stored=" + scanner.baseOffset()
                     + ", lastOffset=" + scanner.lastOffset() + ", nextSegment=" + nextBase;
         }
         return scanner.leaderEpoch() < lastEpoch
-                ? "field=leaderEpoch is below that of the batch before, stored=" + scanner.leaderEpoch() + ", before="
+                ? "field=leaderEpoch is below that of the previous batch, stored=" + scanner.leaderEpoch() + ", before="
                         + lastEpoch
                 : null;
     }
 
-    /** Whether a whole segment may have been lost in front of the next one. Offsets may have gaps otherwise. */
+    /** Whether a whole segment may have been lost before the next one. Offsets may have gaps otherwise. */
     private boolean isHole(long nextBase) {
         return lastStop == LastStop.MACHINE_ENDED
                 && !isImported
@@ -314,21 +305,21 @@ public final class LogRecovery {
         final FoundSegment segment = found.get(number);
         final boolean isLast = number == found.size() - 1;
         final boolean isForced = expectedOffset < recoveryPoint;
-        // The end of a process tears what it wrote last: the page cache kept all that it had stored before.
+        // A process crash can tear only the last write, because the page cache keeps earlier ones.
         final boolean isKept = (isImported || lastStop == LastStop.PROCESS_ENDED) && isFollowed(number);
         final long position = scanner.position();
         final String what = problem != null ? problem : scanner.problem();
         if (!isForced && (!isKept || (!isImported && scanner.isZeroFrom(position)))) {
             return;
         }
-        // A recovery point that is ahead of a log with a clean end is a wrong recovery point (ST-05), not damage.
+        // A recovery point that is ahead of a log with a clean end is a wrong recovery point (ST-05), not corruption.
         if (!isLast || !scanner.isZeroFrom(position)) {
             throw new CorruptLogException(
-                    (isForced ? "damage below the recovery point" : "damage in front of other records")
+                    (isForced ? "corruption below the recovery point" : "corruption followed by other records")
                             + ": file=" + segment.path + ", position="
                             + position + ", offset=" + expectedOffset + ", recoveryPoint=" + recoveryPoint
                             + ", problem=" + what
-                            + "; nothing was cut; fetch the log from another replica");
+                            + "; nothing was truncated; fetch the log from another replica");
         }
     }
 
@@ -348,19 +339,19 @@ public final class LogRecovery {
     private void cut(FoundSegment segment, int size) throws IOException {
         cutBytes += segment.size - (long) size;
         segment.size = size;
-        segment.cut(dying, size, expectedOffset);
+        segment.cut(cleanup, size, expectedOffset);
     }
 
     private void drop(int from) throws IOException {
         while (found.size() > from) {
             final FoundSegment last = found.remove(found.size() - 1);
             last.delete();
-            fileSystem.syncDirectory(folder.directory());
+            fileSystem.syncDirectory(logDir.directory());
             droppedSegments++;
         }
     }
 
-    /** A segment that was begun for a batch that never came: the log does not end at its base. */
+    /** Drops a final segment that was created for a batch that was never written. */
     private void dropEmptyEnd() throws IOException {
         while (found.size() > 1) {
             final FoundSegment last = found.get(found.size() - 1);

@@ -9,20 +9,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with one offset per partition, in Kafka's text layout: a line "0", a line with the number of entries, then
- * lines of topic, partition and offset, separated by blanks. What it says is a hint that may be old; a file that is
- * missing or damaged says nothing. Guarded by the store's monitor.
+ * A checkpoint file in Kafka's format: a line "0", the entry count, then "topic partition offset" lines. It may be
+ * stale, and reads as empty if missing or corrupt. Guarded by the store's monitor.
  */
 public final class OffsetCheckpoint {
     private final FileSystem fileSystem;
     private final Path path;
 
-    /**
-     * A checkpoint file, which need not exist.
-     *
-     * @param fileSystem that holds it
-     * @param path of the file
-     */
     public OffsetCheckpoint(FileSystem fileSystem, Path path) {
         this.fileSystem = fileSystem;
         this.path = path;
@@ -31,8 +24,7 @@ public final class OffsetCheckpoint {
     /**
      * Reads the file.
      *
-     * @return a new map; empty when the file is missing or damaged
-     * @throws IOException when it is there and cannot be read
+     * @return a new map; empty when the file is missing or corrupt
      */
     public Map<TopicPartition, Long> read() throws IOException {
         final Map<TopicPartition, Long> offsets = readIfSound();
@@ -42,8 +34,7 @@ public final class OffsetCheckpoint {
     /**
      * Reads the file.
      *
-     * @return a new map, empty when the file is missing; null when it is damaged
-     * @throws IOException when it is there and cannot be read
+     * @return a new map, empty when the file is missing; null when it is corrupt
      */
     @Nullable
     Map<TopicPartition, Long> readIfSound() throws IOException {
@@ -51,32 +42,16 @@ public final class OffsetCheckpoint {
         return text == null ? new HashMap<>() : parse(text);
     }
 
-    /**
-     * Replaces the file durably.
-     *
-     * @param offsets what it shall say
-     * @throws IOException when it may not be durable
-     */
+    /** Replaces the file durably. */
     public void write(Map<TopicPartition, Long> offsets) throws IOException {
         replace(encode(offsets));
     }
 
-    /**
-     * Replaces the file durably.
-     *
-     * @param text of a checkpoint
-     * @throws IOException when it may not be durable
-     */
+    /** Replaces the file durably. */
     void replace(String text) throws IOException {
         SmallFile.replace(fileSystem, path, text);
     }
 
-    /**
-     * The text of a checkpoint.
-     *
-     * @param offsets what it shall say
-     * @return whole lines
-     */
     static String encode(Map<TopicPartition, Long> offsets) {
         final StringBuilder text = new StringBuilder(64 + offsets.size() * 32);
         text.append("0\n").append(offsets.size()).append('\n');
@@ -92,7 +67,6 @@ public final class OffsetCheckpoint {
     /**
      * Parses the text of a checkpoint.
      *
-     * @param text of the file
      * @return a new map; null when anything in it is not as it should be
      */
     static @Nullable Map<TopicPartition, Long> parse(String text) {

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The file that names the topic id of a partition's folder, in Kafka's text layout and with Kafka's form of ids. */
+/** The file that names the topic id of a partition's directory, in Kafka's text layout and with Kafka's form of ids. */
 public final class PartitionMetadata {
     /** Name of the file. */
     public static final String FILE_NAME = "partition.metadata";
@@ -19,12 +19,6 @@ public final class PartitionMetadata {
 
     private PartitionMetadata() {}
 
-    /**
-     * The text of the file.
-     *
-     * @param topicId to be named
-     * @return lines
-     */
     public static String encode(UUID topicId) {
         return VERSION + "\n" + TOPIC_ID + idText(topicId) + "\n";
     }
@@ -32,7 +26,7 @@ public final class PartitionMetadata {
     /**
      * Parses the text of the file.
      *
-     * @param text of the file, null when there is none
+     * @param text the text of the file, null when there is none
      * @return the topic id, empty when the text is not as it should be
      */
     public static Optional<UUID> parse(@Nullable String text) {
@@ -45,12 +39,6 @@ public final class PartitionMetadata {
                 : Optional.empty();
     }
 
-    /**
-     * The form in which Kafka writes ids.
-     *
-     * @param id to be written
-     * @return 22 characters of base64url
-     */
     public static String idText(UUID id) {
         final ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
         bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
@@ -60,7 +48,6 @@ public final class PartitionMetadata {
     /**
      * Reads an id.
      *
-     * @param text as {@link #idText} writes it
      * @return the id, empty when the text is none
      */
     public static Optional<UUID> parseId(String text) {

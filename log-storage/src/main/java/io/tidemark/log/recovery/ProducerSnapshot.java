@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a log held of its idempotent producers before an offset, as a {@code .snapshot} file keeps it. The layout is
+ * The idempotent producer state below an offset, as stored in a {@code .snapshot} file. The layout is
  * Kafka's, all numbers big-endian:
  *
  * <pre>
@@ -46,7 +46,6 @@ public final class ProducerSnapshot {
         private ByteBuffer bytes = ByteBuffer.allocate(ENTRIES + 8 * ENTRY_BYTES + PROOF_BYTES);
         private int count;
 
-        /** Nothing collected. */
         public Builder() {
             bytes.position(ENTRIES);
         }
@@ -65,14 +64,6 @@ public final class ProducerSnapshot {
             count++;
         }
 
-        /**
-         * Ends the snapshot.
-         *
-         * @param offset up to which it tells of all batches
-         * @param leaderEpoch that the last batch before the snapshot's offset carries
-         * @param checksum that it carries
-         * @return the snapshot
-         */
         public ProducerSnapshot build(long offset, int leaderEpoch, int checksum) {
             bytes.putInt(leaderEpoch).putInt(checksum).flip();
             bytes.putShort(0, VERSION).putInt(COUNT, count).putInt(CRC, crcOf(bytes));
@@ -83,9 +74,7 @@ public final class ProducerSnapshot {
     /**
      * Reads the content of a file, ours or Kafka's.
      *
-     * @param offset that its name states
-     * @param content from position to limit
-     * @return the snapshot; null when it is damaged or of another version
+     * @return the snapshot; null when it is corrupt or of another version
      */
     public static @Nullable ProducerSnapshot decode(long offset, ByteBuffer content) {
         final ByteBuffer bytes = content.slice();
@@ -104,41 +93,20 @@ public final class ProducerSnapshot {
         return (int) crc.getValue();
     }
 
-    /**
-     * Up to where the snapshot tells of all batches.
-     *
-     * @return an offset, exclusive
-     */
+    /** The exclusive end of the batches covered. */
     public long offset() {
         return offset;
     }
 
-    /**
-     * The content of the file.
-     *
-     * @return a view of its own
-     */
     public ByteBuffer encode() {
         return bytes.duplicate();
     }
 
-    /**
-     * Whether the snapshot belongs behind a batch.
-     *
-     * @param leaderEpoch that the batch carries
-     * @param checksum that it carries
-     * @return false for every other batch, and always for a file of Kafka's, which proves nothing
-     */
     public boolean isBehind(int leaderEpoch, int checksum) {
         final int proof = ENTRIES + ENTRY_BYTES * bytes.getInt(COUNT);
         return proof < bytes.limit() && bytes.getInt(proof) == leaderEpoch && bytes.getInt(proof + 4) == checksum;
     }
 
-    /**
-     * Gives out the batches.
-     *
-     * @param handler is told of each, those of one producer in their order
-     */
     public void forEach(ProducerHandler handler) {
         for (int i = 0; i < bytes.getInt(COUNT); i++) {
             final int at = ENTRIES + i * ENTRY_BYTES;

@@ -9,13 +9,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * Says that a log was recovered since the machine was started, so that what is missing in it by now was never there.
- * After the stop of a machine the first process may be killed before it has opened all logs; the next one must tell
- * those from the others. Never forced: another start of the machine makes the mark void. The file is ours: lines
- * {@code version=1}, {@code bootId=...}, {@code mountId=...} and a checksum.
+ * Marks a log as recovered since the last boot, in case the process crashes before recovering all logs. Never flushed,
+ * because a reboot invalidates it. Format: {@code version=1}, {@code bootId=...}, {@code mountId=...} and a checksum.
  */
 public final class RecoveredMarker {
-    /** Name of the file in the log's folder. */
+    /** Name of the file in the log's directory. */
     public static final String FILE_NAME = "tidemark.recovered";
 
     private RecoveredMarker() {}
@@ -24,15 +22,6 @@ public final class RecoveredMarker {
         return "version=1\nbootId=" + bootId + "\nmountId=" + mountId + "\n";
     }
 
-    /**
-     * Leaves the mark.
-     *
-     * @param fileSystem that holds the folder
-     * @param directory of the log
-     * @param bootId start of the machine
-     * @param mountId mount of the folder
-     * @throws IOException when it cannot be written
-     */
     public static void write(FileSystem fileSystem, Path directory, String bootId, String mountId) throws IOException {
         if (bootId.isEmpty() || mountId.isEmpty()) {
             return;
@@ -45,16 +34,12 @@ public final class RecoveredMarker {
     }
 
     /**
-     * Whether the mark is there and of this start of the machine.
+     * Returns whether the marker is there and of this boot.
      *
-     * @param fileSystem that holds the folder
-     * @param directory of the log
-     * @param bootId start of the machine
-     * @param mountId mount of the folder
-     * @return false also when the mark is damaged, or one of the ids is not known
-     * @throws IOException when it is there and cannot be read
+     * @return false also when the marker is corrupt, or one of the ids is not known
      */
-    public static boolean isLeft(FileSystem fileSystem, Path directory, String bootId, String mountId) throws IOException {
+    public static boolean isLeft(FileSystem fileSystem, Path directory, String bootId, String mountId)
+            throws IOException {
         return !bootId.isEmpty()
                 && !mountId.isEmpty()
                 && content(bootId, mountId).equals(SmallFile.readSealed(fileSystem, directory.resolve(FILE_NAME)));

@@ -27,13 +27,7 @@ public final class SmallFile {
     private SmallFile() {}
 
     /**
-     * Replaces a file so that after any crash either the old or the new content is there, and durably the new one when
-     * this returns: a temporary file (cut first, it may be left over), force, rename, force of the folder.
-     *
-     * @param fileSystem that holds it
-     * @param path of the file
-     * @param content the new text
-     * @throws IOException when it may not be durable
+     * Replaces a file atomically and durably: truncate and write a temporary file, fsync, rename, fsync the directory.
      */
     public static void replace(FileSystem fileSystem, Path path, String content) throws IOException {
         final Path temporary = path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
@@ -46,24 +40,11 @@ public final class SmallFile {
         fileSystem.syncDirectory(parentOf(path));
     }
 
-    /**
-     * Like {@link #replace}, with a last line that holds the checksum of the lines before.
-     *
-     * @param fileSystem that holds it
-     * @param path of the file
-     * @param content whole lines
-     * @throws IOException when it may not be durable
-     */
+    /** Like {@link #replace}, with a last line that holds the checksum of the lines before. */
     public static void replaceSealed(FileSystem fileSystem, Path path, String content) throws IOException {
         replace(fileSystem, path, sealed(content));
     }
 
-    /**
-     * Adds the line with the checksum.
-     *
-     * @param content whole lines
-     * @return the text that {@link #readSealed} believes
-     */
     static String sealed(String content) {
         return content + SEAL + checksum(content) + "\n";
     }
@@ -71,10 +52,7 @@ public final class SmallFile {
     /**
      * Reads a file.
      *
-     * @param fileSystem that holds it
-     * @param path of the file
-     * @return its text; null when it is not there
-     * @throws IOException when it is there and cannot be read
+     * @return its text; null when it is missing
      */
     public static @Nullable String read(FileSystem fileSystem, Path path) throws IOException {
         if (!fileSystem.exists(path) || fileSystem.isDirectory(path)) {
@@ -83,7 +61,7 @@ public final class SmallFile {
         try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
             final long size = file.size();
             if (size > BYTES_MAX) {
-                throw new IOException("file is too large for what it should hold: file=" + path + ", sizeBytes=" + size
+                throw new IOException("file is too large for a metadata file: file=" + path + ", sizeBytes=" + size
                         + ", greatest=" + BYTES_MAX);
             }
             final ByteBuffer bytes = ByteBuffer.allocate((int) size);
@@ -95,11 +73,8 @@ public final class SmallFile {
     /**
      * Reads a file that {@link #replaceSealed} wrote.
      *
-     * @param fileSystem that holds it
-     * @param path of the file
-     * @return its lines without the checksum; null when it is not there or the checksum does not match
-     * @throws UnsupportedFormatException when the checksum matches and the file has a later version
-     * @throws IOException when it is there and cannot be read
+     * @return its lines without the checksum; null when it is missing or the checksum does not match
+     * @throws UnsupportedFormatException if the checksum matches and the file has a later version
      */
     public static @Nullable String readSealed(FileSystem fileSystem, Path path) throws IOException {
         final String text = read(fileSystem, path);
@@ -133,16 +108,10 @@ public final class SmallFile {
         return HexFormat.of().toHexDigits((int) crc.getValue());
     }
 
-    /**
-     * The folder of a file.
-     *
-     * @param path of a file
-     * @return the folder above it
-     */
     static Path parentOf(Path path) {
         final Path parent = path.getParent();
         if (parent == null) {
-            throw new IllegalArgumentException("file has no folder: file=" + path);
+            throw new IllegalArgumentException("file has no parent directory: file=" + path);
         }
         return parent;
     }

@@ -7,7 +7,6 @@ final class SmallNumber {
     /**
      * Parses a number that is not negative.
      *
-     * @param text digits
      * @return the number, -1 when the text is none
      */
     static long parse(String text) {

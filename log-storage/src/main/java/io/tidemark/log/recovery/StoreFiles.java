@@ -13,38 +13,23 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a data folder that say whose it is and how it was left: {@code meta.properties} (Kafka's layout and key
- * names), {@code tidemark.properties} and {@code tidemark.clean-stop} (ours, with a checksum). Guarded by the store's
- * monitor.
+ * Reads and writes {@code meta.properties} (Kafka's format) and the checksummed {@code tidemark.properties} and {@code
+ * tidemark.clean-stop}. Guarded by the store's monitor.
  */
 public final class StoreFiles {
-    /** Says whose the folder is. */
     public static final String META = "meta.properties";
-    /** Says what was seen in the folder's life. */
     public static final String STATE = "tidemark.properties";
-    /** There only between a clean stop and the next start. */
+    /** Exists only between a clean shutdown and the next start. */
     public static final String CLEAN_STOP = "tidemark.clean-stop";
 
     private final FileSystem fileSystem;
     private final Path directory;
 
-    /**
-     * The files of a folder.
-     *
-     * @param fileSystem that holds it
-     * @param directory the folder
-     */
     public StoreFiles(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
         this.directory = directory;
     }
 
-    /**
-     * Reads who the folder belongs to, and gives it an id at the first time.
-     *
-     * @return the identity
-     * @throws IOException when a file cannot be read or written
-     */
     public StorageIdentity openIdentity() throws IOException {
         final String text = SmallFile.read(fileSystem, directory.resolve(META));
         if (text == null) {
@@ -57,7 +42,7 @@ public final class StoreFiles {
         try {
             properties.load(new StringReader(text));
         } catch (final IllegalArgumentException e) {
-            throw damaged(META, "it is no properties file");
+            throw corrupt(META, "it is not a properties file");
         }
         final String version = properties.getProperty("version", "0");
         if (SmallNumber.parse(version) > 1) {
@@ -74,7 +59,7 @@ public final class StoreFiles {
         final Optional<UUID> id = directoryId == null ? Optional.empty() : PartitionMetadata.parseId(directoryId);
         final long nodeId = node == null ? -1 : SmallNumber.parse(node);
         if (id.isEmpty() || nodeId > Integer.MAX_VALUE || (node != null && nodeId < 0)) {
-            throw damaged(META, "directory.id=" + directoryId + ", node.id=" + node);
+            throw corrupt(META, "directory.id=" + directoryId + ", node.id=" + node);
         }
         return new StorageIdentity(
                 Optional.ofNullable(properties.getProperty("cluster.id")),
@@ -82,12 +67,6 @@ public final class StoreFiles {
                 id.get());
     }
 
-    /**
-     * Replaces what says who the folder belongs to.
-     *
-     * @param identity to be written
-     * @throws IOException when it may not be durable
-     */
     public void writeIdentity(StorageIdentity identity) throws IOException {
         final StringBuilder text = new StringBuilder("version=1\n");
         identity.clusterId()
@@ -99,17 +78,11 @@ public final class StoreFiles {
         SmallFile.replace(fileSystem, directory.resolve(META), text.toString());
     }
 
-    private StorageException damaged(String name, String what) {
-        return new StorageException("file of the data folder is damaged: file=" + directory.resolve(name) + ", " + what
-                + "; restore the file, or empty the folder and let the broker fetch its logs again");
+    private StorageException corrupt(String name, String what) {
+        return new StorageException("file of the data directory is corrupt: file=" + directory.resolve(name) + ", "
+                + what + "; restore the file, or empty the directory and let the broker fetch its logs again");
     }
 
-    /**
-     * Reads what was seen in the folder's life.
-     *
-     * @return the state; {@link StoreState#NEW} when there is none
-     * @throws IOException when the file cannot be read
-     */
     public StoreState readState() throws IOException {
         final Path path = directory.resolve(STATE);
         if (!fileSystem.exists(path)) {
@@ -118,49 +91,27 @@ public final class StoreFiles {
         final String text = SmallFile.readSealed(fileSystem, path);
         final StoreState state = text == null ? null : StoreState.parse(text);
         if (state == null) {
-            throw damaged(STATE, "its checksum or content is wrong");
+            throw corrupt(STATE, "its checksum or content is wrong");
         }
         return state;
     }
 
-    /**
-     * Replaces the state.
-     *
-     * @param state to be written
-     * @throws IOException when it may not be durable
-     */
     public void writeState(StoreState state) throws IOException {
         SmallFile.replaceSealed(fileSystem, directory.resolve(STATE), state.encode());
     }
 
-    /**
-     * Reads the marker of a clean stop.
-     *
-     * @param state of the folder; a marker of another run or incarnation is not believed
-     * @return what it says of the logs; null when the stop was not clean
-     * @throws IOException when the file cannot be read
-     */
+    /** Returns null after an unclean shutdown, or if the marker belongs to another run or incarnation. */
     public @Nullable CleanShutdownMarker readCleanStop(StoreState state) throws IOException {
         final String text = SmallFile.readSealed(fileSystem, directory.resolve(CLEAN_STOP));
         return text == null ? null : CleanShutdownMarker.parse(text, state);
     }
 
-    /**
-     * Writes the marker of a clean stop: the last thing that is done with a folder.
-     *
-     * @param state of the folder
-     * @param stop what it says of the logs
-     * @throws IOException when it may not be durable
-     */
+    /** Writes the clean shutdown marker: the last thing that is done with a directory. */
     public void writeCleanStop(StoreState state, CleanShutdownMarker stop) throws IOException {
         SmallFile.replaceSealed(fileSystem, directory.resolve(CLEAN_STOP), stop.encode(state));
     }
 
-    /**
-     * Removes the marker of a clean stop durably: before the first write of a run.
-     *
-     * @throws IOException when it may come back
-     */
+    /** Removes the clean shutdown marker durably: before the first write of a run. */
     public void removeCleanStop() throws IOException {
         if (fileSystem.delete(directory.resolve(CLEAN_STOP))) {
             fileSystem.syncDirectory(directory);

@@ -6,17 +6,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was seen in the life of a data folder. A file of lines {@code name=value}.
+ * The persisted state of a data directory, stored as {@code name=value} lines.
  *
  * @param run number of the last run that wrote something, {@link #NO_RUN} when that was not counted
  * @param incarnation last one that began, -1 when none did
  * @param intactSince oldest incarnation since which nothing that was appended can have been lost, -1 when none began
- * @param storedSince oldest incarnation since which nothing that was forced can have been lost, at most
- *     {@code intactSince}; -1 when none began, or when a log has failed since
+ * @param storedSince oldest incarnation since which nothing that was flushed can have been lost, at most {@code
+ *     intactSince}; -1 when none began, or when a log has failed since
  * @param lossPossible whether something may have been lost since the last incarnation began
- * @param machineEnded whether the machine stopped since the last clean stop, so that a log without a
- *     {@link RecoveredMarker} was not recovered from that yet
- * @param bootId start of the machine at which the folder was last used
+ * @param machineEnded whether the machine stopped since the last clean shutdown, so that a log without a {@link
+ *     RecoveredMarker} was not recovered from that yet
+ * @param bootId boot at which the directory was last used
  * @param mountId mount on which it was last used
  * @param controllerEpoch highest one seen, -1 when none was
  * @param clock what the store's clock said
@@ -32,28 +32,21 @@ public record StoreState(
         String mountId,
         long controllerEpoch,
         ClockCheckpoint clock) {
-    /** Stands for a run of a version that did not count its runs. */
+    /** Represents a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
-    /** A folder that was never used. */
-    public static final StoreState NEW = new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW);
+    /** A directory that was never used. */
+    public static final StoreState NEW =
+            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW);
 
     /**
-     * Whether the page cache of the last use is still there.
+     * Returns whether the page cache of the last use is still there.
      *
-     * @param boot start of the machine now
-     * @param mount mount of the folder now
      * @return false when either changed or is not known
      */
     public boolean isSameMachine(String boot, String mount) {
         return !boot.isEmpty() && !mount.isEmpty() && boot.equals(bootId) && mount.equals(mountId);
     }
 
-    /**
-     * The same with a newer note of the clock.
-     *
-     * @param note of the store's clock
-     * @return a new state
-     */
     public StoreState with(ClockCheckpoint note) {
         return new StoreState(
                 run,
@@ -68,32 +61,18 @@ public record StoreState(
                 note);
     }
 
-    /**
-     * The state after records were lost that may have been forced.
-     *
-     * @return a state by which nothing of the last incarnation is to be counted on
-     */
+    /** The state after records were lost that may have been flushed. */
     public StoreState withLoss() {
         return new StoreState(
                 run, incarnation, intactSince, -1, true, machineEnded, bootId, mountId, controllerEpoch, clock);
     }
 
-    /**
-     * The state after a controller epoch was seen.
-     *
-     * @param epoch seen
-     * @return the same with the epoch
-     */
+    /** The state after a controller epoch was seen. */
     public StoreState withControllerEpoch(long epoch) {
         return new StoreState(
                 run, incarnation, intactSince, storedSince, lossPossible, machineEnded, bootId, mountId, epoch, clock);
     }
 
-    /**
-     * The text of the file.
-     *
-     * @return lines
-     */
     String encode() {
         return "version=1\nrun=" + run + "\nincarnation=" + incarnation + "\nintactSince=" + intactSince
                 + "\nstoredSince="
@@ -107,7 +86,6 @@ public record StoreState(
     /**
      * Parses the text of the file.
      *
-     * @param text lines
      * @return the state; null when anything is missing or wrong
      */
     static @Nullable StoreState parse(String text) {

@@ -8,23 +8,12 @@ import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/**
- * Writes bytes of a log anew that are in the page cache, but perhaps not on the disk: each to its own place, so that a
- * crash meanwhile changes nothing. A pure function of the file system given.
- */
+/** Rewrites cached log data that may not have reached the disk. It writes in place, so a crash is harmless. */
 public final class SuspectPages {
     private static final int CHUNK = 1 << 18;
 
     private SuspectPages() {}
 
-    /**
-     * Writes and forces every segment that holds an offset at or above the one given.
-     *
-     * @param fileSystem that holds them
-     * @param view the recovered log
-     * @param fromOffset end of what is known to be on the disk
-     * @throws IOException when it may not be on the disk
-     */
     public static void rewrite(FileSystem fileSystem, LogView view, long fromOffset) throws IOException {
         final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK);
         for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {

@@ -6,35 +6,21 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says where a segment ends whose dead tail is still in its file, because somebody may be reading it. The mark is
- * durable before anything depends on the truncation and goes when the tail has been cut, so that dead batches cannot
- * come alive, whatever happens to the segments behind. The file is ours: lines {@code version=1},
+ * Records the end of a segment whose truncated tail is still leased. It is durable before anything depends on the
+ * truncation and removed once the file is trimmed, so truncated batches cannot reappear. Format: {@code version=1},
  * {@code endOffset=...}, {@code sizeBytes=...} and a checksum.
  *
  * @param endOffset next offset after the last live batch, or above it
- * @param sizeBytes where the last live batch ends
+ * @param sizeBytes the size bytes where the last live batch ends
  */
 public record TruncationMarker(long endOffset, int sizeBytes) {
-    /**
-     * Writes the mark durably.
-     *
-     * @param fileSystem that holds it
-     * @param path of the mark
-     * @throws IOException when it may not be durable
-     */
+    /** Writes the marker durably. */
     public void write(FileSystem fileSystem, Path path) throws IOException {
         SmallFile.replaceSealed(
                 fileSystem, path, "version=1\nendOffset=" + endOffset + "\nsizeBytes=" + sizeBytes + "\n");
     }
 
-    /**
-     * Reads a mark.
-     *
-     * @param fileSystem that holds it
-     * @param path of the mark
-     * @return the mark; null when there is none
-     * @throws IOException when it cannot be read, or is damaged: guessing would bring dead batches back
-     */
+    /** Returns null if there is no marker. A corrupt one throws, because guessing could restore truncated batches. */
     public static @Nullable TruncationMarker read(FileSystem fileSystem, Path path) throws IOException {
         if (!fileSystem.exists(path)) {
             return null;
@@ -51,6 +37,6 @@ public record TruncationMarker(long endOffset, int sizeBytes) {
                 return new TruncationMarker(end, (int) size);
             }
         }
-        throw new IOException("truncation mark is damaged: file=" + path);
+        throw new IOException("truncation marker is corrupt: file=" + path);
     }
 }

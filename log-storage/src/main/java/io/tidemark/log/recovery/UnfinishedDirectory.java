@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * Knows a folder that was being made for a log when the process or the machine stopped: it states no topic id, and
- * nothing was ever stored in it. As the id is durable before anything else in the folder is, nobody misses it.
+ * Detects a log directory whose creation was interrupted: it has no topic id and no data. The id is always durable
+ * first, so deleting such a directory loses nothing.
  */
 public final class UnfinishedDirectory {
     private static final Set<String> OTHERS = Set.of(
@@ -23,15 +23,7 @@ public final class UnfinishedDirectory {
 
     private UnfinishedDirectory() {}
 
-    /**
-     * Looks at a folder.
-     *
-     * @param fileSystem that holds it
-     * @param directory with the name of a log's
-     * @return false when it states a topic id, holds a byte of a batch, began elsewhere than at offset 0, or has
-     *     anything in it that is not ours
-     * @throws IOException when it cannot be read
-     */
+    /** Returns false if the directory has a topic id, batch data, a non-zero base offset or an unknown file. */
     public static boolean is(FileSystem fileSystem, Path directory) throws IOException {
         final String metadata = SmallFile.read(fileSystem, directory.resolve(PartitionMetadata.FILE_NAME));
         if (PartitionMetadata.parse(metadata).isPresent()

@@ -1,7 +1,8 @@
 /**
- * What makes a folder trustworthy again: opening and recovering a log, the history of leader epochs, checkpoints and
- * the files that say who a folder belongs to and how it was left. Start at {@code LogRecovery}. Not thread-safe unless
- * a type says otherwise.
+ * Log recovery, leader epoch history, checkpoints and marker files. Start at {@code LogRecovery}. Not thread-safe
+ * unless stated otherwise.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.log.recovery;

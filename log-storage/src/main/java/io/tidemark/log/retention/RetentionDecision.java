@@ -1,10 +1,10 @@
 package io.tidemark.log.retention;
 
 /**
- * What may be deleted of a log.
+ * The segments to delete.
  *
- * @param dropped number of oldest segments that may go
- * @param rollsActive whether the active segment may go too, once another one has taken its place
+ * @param dropped the number of oldest segments to delete
+ * @param rollsActive whether to roll the active segment so that it can be deleted too
  */
 public record RetentionDecision(int dropped, boolean rollsActive) {
     /** Everything is kept. */

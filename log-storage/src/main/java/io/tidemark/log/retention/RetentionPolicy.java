@@ -6,32 +6,21 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Decides which of the oldest segments may go: by age, by size, and because the log begins behind them. What one rule
- * allows the others allow too, so their order does not matter, and deciding again at the same time finds nothing more
- * (Kafka-12177). Whole segments only, oldest first, never the active one,
- * and never one that holds an offset at or above the limit.
+ * Selects the oldest segments to delete by age, size and log start offset. The decision is idempotent and independent
+ * of rule order (KAFKA-12177). It never includes the active segment or an offset at or above the limit.
  *
- * <p>Age is counted from when a segment was stored on this node, by a clock that does not jump. Timestamps of records
- * come from clients and are never believed here: one that lies far in the past would delete fresh records, one that
- * lies far in the future would keep a log for ever (KIP-937).
+ * <p>Age is monotonic time since this node stored the segment. Client timestamps are ignored, because wrong ones would
+ * delete new records or retain old ones forever (KIP-937).
  */
 public final class RetentionPolicy {
     private RetentionPolicy() {}
 
-    /**
-     * Decides for one log.
-     *
-     * @param log its segments and bounds
-     * @param rules what is to be kept
-     * @param nowMs the time, on the clock of {@link LogFacts#storedAtMs}
-     * @return what may be deleted
-     */
     public static RetentionDecision decide(LogFacts log, RetentionRules rules, long nowMs) {
         final long limit = Math.min(log.limitOffset(), log.endOffset());
         // A segment ends where the next one begins.
         final int deletable = below(log, limit);
         int dropped = Math.min(deletable, Math.max(oversized(log, rules.bytesMax()), below(log, log.startOffset())));
-        // After the others: what they take away may have been the young segment that kept older ones behind it.
+        // Last, because the other rules may remove a young segment that precedes older ones.
         while (dropped < deletable && isAged(log, dropped, rules.ageMaxMs(), nowMs)) {
             dropped++;
         }
@@ -43,15 +32,8 @@ public final class RetentionPolicy {
     }
 
     /**
-     * Lets more segments go, the ones stored longest ago first, until all logs together are not larger than allowed.
-     * What may not be deleted stays, even if that is too much. So that there is something to delete in time, and more
-     * is left than what came last, active segments may take half of the bytes: beyond that, large ones are rolled.
-     *
-     * @param logs all logs of a store
-     * @param decisions for each of them, in the same order
-     * @param bytesMax most bytes of all logs
-     * @return decisions in the same order, each of them the same or with more to be dropped or rolled; the given list
-     *     itself when nothing changes
+     * Extends the decisions, oldest deletable segment first, until all logs fit in {@code bytesMax}. Large active
+     * segments are rolled if active segments exceed half of it. Returns the given list if nothing changes.
      */
     public static List<RetentionDecision> capped(
             List<LogFacts> logs, List<RetentionDecision> decisions, long bytesMax) {
@@ -102,10 +84,7 @@ public final class RetentionPolicy {
         }
     }
 
-    /**
-     * Lets active segments be rolled, the ones stored longest ago first, until the others take no more than allowed.
-     * Those that take no more than an equal part need not be, and one of which nothing is committed is of no use yet.
-     */
+    /** Rolls active segments, oldest first, skipping those within an equal share or without committed records. */
     private static void rollLarge(List<LogFacts> logs, List<RetentionDecision> decisions, long activeBytesMax) {
         final List<Integer> large = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
@@ -127,7 +106,7 @@ public final class RetentionPolicy {
         }
     }
 
-    /** What the active segments take that are not rolled. */
+    /** Total size of the active segments that are not being rolled. */
     private static long activeBytes(List<LogFacts> logs, List<RetentionDecision> decisions) {
         long bytes = 0;
         for (int i = 0; i < logs.size(); i++) {
@@ -153,7 +132,7 @@ public final class RetentionPolicy {
         return nowMs - log.storedAtMs(segment) >= ageMaxMs;
     }
 
-    /** How many can go while what is left still has the bytes to be kept. */
+    /** The number of segments that can be deleted while retaining at least {@code bytesMax}. */
     private static int oversized(LogFacts log, long bytesMax) {
         long left = 0;
         for (int i = 0; i < log.segmentCount(); i++) {

@@ -1,9 +1,9 @@
 package io.tidemark.log.retention;
 
 /**
- * What a log's owner wants to be kept.
+ * The retention limits of a log.
  *
- * @param ageMaxMs how long a record is kept after it was stored, {@link Long#MAX_VALUE} for ever
+ * @param ageMaxMs how long a record is kept after it was stored, {@link Long#MAX_VALUE} forever
  * @param bytesMax how many bytes are kept at least when there are more, {@link Long#MAX_VALUE} for no limit
  */
 public record RetentionRules(long ageMaxMs, long bytesMax) {

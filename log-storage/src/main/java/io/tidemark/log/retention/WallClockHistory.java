@@ -3,23 +3,22 @@ package io.tidemark.log.retention;
 import java.util.Arrays;
 
 /**
- * What the wall clock showed while a store was used, so that the times of files can be told although the clock was
- * wrong, or was set meanwhile. Times of the store count from its first use and do not jump. Each entry holds from its
- * time on, until the next one. Immutable.
- *
- * <p>Where a file may have been written at several times the latest one counts, so that nothing is taken for older than
- * it is: only a folder's own files can be, and they were written while an entry held.
+ * Maps monotonic store time to wall clock time, so that file times can be interpreted after the wall clock changed.
+ * Each entry applies until the next. An ambiguous time resolves to the latest candidate, so no file is considered older
+ * than it is. Immutable.
  */
 public final class WallClockHistory {
     /** Nothing is known yet. */
     public static final WallClockHistory NONE = new WallClockHistory(new long[0]);
-    /** The store's time is noted durably at least so often: after a power failure files may be later by as much. */
+    /** The store's time is recorded durably at least so often: after a power failure files may be later by as much. */
     public static final long NOTED_MS = 600_000;
 
-    /** Most entries. When the oldest one is forgotten, its files count as stored when the next one began. */
+    /**
+     * Maximum number of entries. When the oldest one is forgotten, its files count as stored when the next one began.
+     */
     static final int ENTRIES_MAX = 1000;
 
-    /** Differences up to here are not noted. */
+    /** Differences up to here are not recorded. */
     private static final long JUMP_MS = 10_000;
     /**
      * For such differences, and because a store into a mapped page changes the time of its file only if the page was
@@ -34,13 +33,7 @@ public final class WallClockHistory {
         this.entries = entries;
     }
 
-    /**
-     * Notes what the wall clock shows, if it does not go on as before.
-     *
-     * @param timeMs time of the store, not below that of the last entry
-     * @param wallMs what the wall clock shows, milliseconds since the epoch
-     * @return this when there is nothing new
-     */
+    /** Adds an entry if the wall clock has jumped; otherwise returns this. */
     public WallClockHistory with(long timeMs, long wallMs) {
         if (entries.length > 0 && Math.abs(wallMs - wallAt(timeMs)) <= JUMP_MS) {
             return this;
@@ -53,9 +46,8 @@ public final class WallClockHistory {
     }
 
     /**
-     * What the wall clock shows if nobody sets it.
+     * Returns what the wall clock shows unless it is changed.
      *
-     * @param timeMs time of the store, not below that of the last entry
      * @return milliseconds since the epoch, 0 when nothing is known
      */
     public long wallAt(long timeMs) {
@@ -64,12 +56,8 @@ public final class WallClockHistory {
     }
 
     /**
-     * When the wall clock showed something.
-     *
-     * @param wallMs what it showed, milliseconds since the epoch
-     * @param nowMs time of the store
-     * @return the latest time of the store at which it may have been, at most {@code nowMs}; for what it showed while
-     *     nobody used the store, the next time at which somebody did
+     * Returns the latest store time, at most {@code nowMs}, that matches a wall clock time. A time between runs maps to
+     * the start of the next run.
      */
     public long timeOf(long wallMs, long nowMs) {
         for (int i = entries.length - 2; i >= 0; i -= 2) {
@@ -87,11 +75,6 @@ public final class WallClockHistory {
         return nowMs;
     }
 
-    /**
-     * The entries as a text.
-     *
-     * @return what {@link #parse} reads
-     */
     public String encode() {
         final StringBuilder text = new StringBuilder();
         for (int i = 0; i < entries.length; i += 2) {
@@ -100,17 +83,10 @@ public final class WallClockHistory {
         return text.toString();
     }
 
-    /**
-     * Reads what {@link #encode} wrote.
-     *
-     * @param text with entries
-     * @return the history
-     * @throws NumberFormatException when it is something else
-     */
     public static WallClockHistory parse(String text) {
         final String[] numbers = text.isEmpty() ? new String[0] : text.split("[,@]", -1);
         if (numbers.length % 2 != 0) {
-            throw new NumberFormatException("no pairs of times: " + text);
+            throw new NumberFormatException("expected pairs of timestamps: " + text);
         }
         return new WallClockHistory(
                 Arrays.stream(numbers).mapToLong(Long::parseLong).toArray());

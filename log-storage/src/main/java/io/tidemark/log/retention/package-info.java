@@ -1,7 +1,7 @@
 /**
- * Which part of a log may be deleted. Pure: facts in, a decision out; nothing here sees a file, a clock or a thread.
- * Begin at {@link io.tidemark.log.retention.RetentionPolicy}. The decision is carried out by the log, on the
- * maintenance thread.
+ * Retention decisions, without files, clocks or threads. Start at {@code RetentionPolicy}.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.log.retention;

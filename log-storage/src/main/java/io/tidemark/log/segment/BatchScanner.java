@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Walks the batches of a file through its channel, never through a mapping: summing a mapped page that cannot be had
- * kills the JVM. Holds a window of fixed size, whatever lengths the bytes claim. Not thread-safe.
+ * Scans a file's batches through a fixed-size window. It reads through the channel, because checksumming an
+ * inaccessible mapped page crashes the JVM. Not thread-safe.
  */
 public final class BatchScanner {
     private static final int WINDOW = 64 * 1024;
@@ -30,25 +30,14 @@ public final class BatchScanner {
     private long size;
     private BatchDefect defect = BatchDefect.NONE;
 
-    /**
-     * A scanner before the batch at a position.
-     *
-     * @param file to read; it stays open
-     * @param from where the first batch begins
-     * @param limit where to stop, at most the size of the file
-     * @param checksums whether every byte is read and summed, or only the headers are looked at
-     */
+    /** Creates an instance. */
     public BatchScanner(FileHandle file, long from, long limit, boolean checksums) {
         this(file, from, limit, checksums, new byte[WINDOW]);
     }
 
     /**
-     * A scanner that makes no window of its own.
+     * Creates an instance.
      *
-     * @param file to read; it stays open
-     * @param from where the first batch begins
-     * @param limit where to stop, at most the size of the file
-     * @param checksums whether every byte is read and summed, or only the headers are looked at
      * @param window holds a header at least, and belongs to the scanner as long as it is used
      */
     BatchScanner(FileHandle file, long from, long limit, boolean checksums, byte[] window) {
@@ -61,10 +50,9 @@ public final class BatchScanner {
     }
 
     /**
-     * Goes to the next batch.
+     * Advances to the next batch.
      *
-     * @return false at the limit, and when the bytes there are no good batch; {@link #defect()} tells which
-     * @throws IOException when the file cannot be read
+     * @return false at the limit, and when the bytes there are not a valid batch; {@link #defect()} tells which
      */
     public boolean next() throws IOException {
         position += size;
@@ -134,53 +122,30 @@ public final class BatchScanner {
         return (int) (position - windowStart);
     }
 
-    /**
-     * Why {@link #next()} returned false.
-     *
-     * @return {@link BatchDefect#NONE} at the limit
-     */
     public BatchDefect defect() {
         return defect;
     }
 
-    /**
-     * Why {@link #next()} returned false, in words; to be asked before anything else is.
-     *
-     * @return names the field that is wrong
-     */
+    /** Describes why {@link #next()} returned false. Must be called before any other method. */
     public String problem() {
         return defect.textAt(buffer, at(), (int) Math.min(limit - position, Integer.MAX_VALUE));
     }
 
-    /**
-     * Where the current batch begins; after {@code next()} returned false, where the good batches end.
-     *
-     * @return place in the file
-     */
+    /** Where the current batch begins; after {@code next()} returned false, where the good batches end. */
     public long position() {
         return position;
     }
 
-    /**
-     * The size of the current batch.
-     *
-     * @return bytes
-     */
     public int sizeInBytes() {
         return (int) size;
     }
 
-    /**
-     * The first offset of the current batch.
-     *
-     * @return an offset
-     */
     public long baseOffset() {
         return BatchDescriptor.baseOffset(buffer, at());
     }
 
     /**
-     * The last offset of the current batch.
+     * Returns the last offset of the current batch.
      *
      * @return an offset, inclusive
      */
@@ -188,39 +153,22 @@ public final class BatchScanner {
         return BatchDescriptor.lastOffset(buffer, at());
     }
 
-    /**
-     * The greatest timestamp of the current batch.
-     *
-     * @return milliseconds since the epoch of Unix, as stored
-     */
     public long maxTimestamp() {
         return BatchDescriptor.maxTimestamp(buffer, at());
     }
 
-    /**
-     * The checksum that the current batch carries.
-     *
-     * @return the CRC32C as stored
-     */
     public int storedChecksum() {
         return buffer.getInt(at() + BatchDescriptor.CRC, BIG_ENDIAN);
     }
 
-    /**
-     * The epoch of the current batch.
-     *
-     * @return an epoch
-     */
     public int leaderEpoch() {
         return BatchDescriptor.leaderEpoch(buffer, at());
     }
 
     /**
-     * Whether everything from a position to the limit is zero: an unused tail.
+     * Returns whether everything from a position to the limit is zero: an unused tail.
      *
-     * @param from place in the file
      * @return false when any byte is set
-     * @throws IOException when the file cannot be read
      */
     public boolean isZeroFrom(long from) throws IOException {
         long at = from;

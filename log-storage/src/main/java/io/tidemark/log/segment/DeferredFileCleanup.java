@@ -10,20 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What is to be done with files as soon as nobody holds a lease on their old mappings: delete them, or cut a dead tail.
- * Cutting a file under a mapping would kill whoever reads it. Any thread; the monitor is held while files are touched,
- * because it is nobody's critical path.
+ * Deletes or trims files once their mappings are no longer leased, since trimming a mapped file would crash its
+ * readers. Thread-safe; I/O runs under the monitor, which is not on a hot path.
  */
 public final class DeferredFileCleanup {
     /** Something done with a file. */
     @FunctionalInterface
     public interface FileAction {
-        /**
-         * Does it.
-         *
-         * @param isLeased whether somebody may still look at the file's old mapping: it must not be cut then
-         * @throws IOException when it cannot be done
-         */
+        /** Runs the action. If {@code isLeased}, the file must not be truncated in place. */
         void run(boolean isLeased) throws IOException;
     }
 
@@ -39,40 +33,22 @@ public final class DeferredFileCleanup {
 
     private final Map<Path, Entry> entries = new LinkedHashMap<>();
 
-    /** Nothing to do yet. */
     public DeferredFileCleanup() {}
 
-    /**
-     * Asks for an action; an earlier one for the same file is replaced, its mappings are waited for too.
-     *
-     * @param file to be treated
-     * @param mappings to wait for
-     * @param action to run once
-     */
+    /** Schedules an action. It replaces any earlier one for the file and also waits for that one's mappings. */
     public synchronized void add(Path file, List<MappedFile> mappings, FileAction action) {
         final Entry entry = entries.computeIfAbsent(file, key -> new Entry());
         entry.mappings.addAll(mappings);
         entry.action = action;
     }
 
-    /**
-     * Remembers that a file is looked at, whatever is asked for it later.
-     *
-     * @param file that is leased
-     * @param mappings to wait for; nothing happens when there are none
-     */
     public synchronized void leased(Path file, List<MappedFile> mappings) {
         if (!mappings.isEmpty()) {
             entries.computeIfAbsent(file, key -> new Entry()).mappings.addAll(mappings);
         }
     }
 
-    /**
-     * Gives up what was asked for a file that gets another name; leases under its old name count for the new one.
-     *
-     * @param file old name
-     * @param renamed new name
-     */
+    /** Cancels a renamed file's action and moves its leases to the new name. */
     public synchronized void renamed(Path file, Path renamed) {
         final Entry entry = entries.remove(file);
         if (entry != null) {
@@ -80,12 +56,7 @@ public final class DeferredFileCleanup {
         }
     }
 
-    /**
-     * Gives up what was asked for the files below a folder, which goes as a whole.
-     *
-     * @param directory that holds them
-     * @return the mappings that are still looked at
-     */
+    /** Cancels all actions under a directory and returns the mappings still leased. */
     public synchronized List<MappedFile> takeBelow(Path directory) {
         final List<MappedFile> leased = new ArrayList<>();
         entries.entrySet().removeIf(entry -> {
@@ -99,22 +70,14 @@ public final class DeferredFileCleanup {
     }
 
     /**
-     * Whether something is still to be done with a file.
+     * Returns whether something is still to be done with a file.
      *
-     * @param file to look for
      * @return true until its action ran
      */
     public synchronized boolean isPending(Path file) {
         return entries.containsKey(file);
     }
 
-    /**
-     * Runs the actions that need not wait any more for files below a folder.
-     *
-     * @param directory that holds the files
-     * @return the number of actions run
-     * @throws IOException of the first action that failed; it will not be run again
-     */
     public synchronized int run(Path directory) throws IOException {
         if (entries.isEmpty()) {
             return 0;
@@ -131,11 +94,7 @@ public final class DeferredFileCleanup {
         return count;
     }
 
-    /**
-     * Runs all actions that are left, although leases are out: nobody will be here when they are given back.
-     *
-     * @throws IOException of the first action that failed
-     */
+    /** Runs all remaining actions at shutdown, even for leased files. */
     public synchronized void finish() throws IOException {
         for (final Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
             final Entry next = all.next();

@@ -6,10 +6,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Keeps segments from taking the last free space of a disk, which the host, checkpoints and recovery need. Whoever
- * wants more blocks asks first; what was granted since the disk was last asked is counted against it. Once it refused,
- * it goes on refusing until a quarter more than the reserve is free, so that appends do not flicker between good and
- * bad. Any thread; the monitor is held for a system call of some microseconds, and only where blocks are written.
+ * Keeps disk space free for the host, checkpoints and recovery. Writers request space before allocating it. After a
+ * rejection, requests fail until 125% of the reserve is free, to avoid flapping. Thread-safe; the monitor is held for
+ * at most a short system call.
  */
 public final class DiskReserve {
     private final FileSystem fileSystem;
@@ -18,25 +17,14 @@ public final class DiskReserve {
     private long grantable;
     private volatile boolean isLow;
 
-    /**
-     * A reserve.
-     *
-     * @param fileSystem that holds the folder
-     * @param directory on the disk
-     * @param reserveBytes free bytes that are not granted to anybody; 0 leaves it to the disk to say that it is full
-     */
+    /** A reserve of 0 disables the check. */
     public DiskReserve(FileSystem fileSystem, Path directory, long reserveBytes) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.reserveBytes = reserveBytes;
     }
 
-    /**
-     * Asks for blocks.
-     *
-     * @param bytes wanted, granted as a whole or not at all
-     * @throws NoSpaceException when that would take from the reserve
-     */
+    /** Claims space, or throws if that would use the reserve. */
     public synchronized void take(long bytes) throws NoSpaceException {
         if (reserveBytes == 0) {
             return;
@@ -45,20 +33,15 @@ public final class DiskReserve {
             final long usable = refresh();
             if (bytes > grantable || isLow) {
                 isLow = true;
-                throw new NoSpaceException("free space is at its reserve: folder=" + directory + ", usableBytes="
+                throw new NoSpaceException("free space is at its reserve: directory=" + directory + ", usableBytes="
                         + usable + ", reserveBytes=" + reserveBytes + ", wantedBytes=" + bytes
-                        + "; reads go on, appends do once " + (reserveBytes + margin()) + " bytes are free");
+                        + "; reads continue; appends resume once " + (reserveBytes + margin()) + " bytes are free");
             }
         }
         grantable -= bytes;
     }
 
-    /**
-     * Asks for blocks that nobody needs yet. A refusal has no consequence for others.
-     *
-     * @param bytes wanted
-     * @return whether they were granted
-     */
+    /** Requests space for preallocation. A rejection does not affect other requests. */
     public synchronized boolean tryTake(long bytes) {
         if (reserveBytes == 0) {
             return true;
@@ -77,17 +60,12 @@ public final class DiskReserve {
         return reserveBytes / 4;
     }
 
-    /**
-     * Asks the disk anew.
-     *
-     * @return usable bytes
-     */
     public synchronized long refresh() {
         long usable;
         try {
             usable = fileSystem.usableBytes(directory);
         } catch (final IOException e) {
-            // Not known: the disk itself still says when it is full.
+            // Free space is unknown, so rely on write errors.
             usable = Long.MAX_VALUE;
         }
         grantable = usable - reserveBytes;
@@ -98,7 +76,7 @@ public final class DiskReserve {
     }
 
     /**
-     * Whether something was refused and would be again.
+     * Returns whether something was rejected and would be again.
      *
      * @return true until enough space was freed and {@link #refresh()} has seen it
      */

@@ -5,9 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The entries of an index as longs. They grow at their end: little by little at first, because most logs are small, and
- * then by pages of an {@link IndexMemory}. Written by one thread; any thread reads what was written before a count that
- * it has seen.
+ * An append-only array of index entries. It starts small, because most logs are, then grows by {@link IndexMemory}
+ * pages. One thread writes; any thread may read below a count that it has observed.
  */
 final class IndexEntries {
     private static final int FIRST_LONGS = 16;
@@ -17,35 +16,18 @@ final class IndexEntries {
     private static final long[] NO_PAGE = {};
 
     private final IndexMemory memory;
-    // Volatile: whoever sees a grown table sees what was copied into it.
+    // Volatile, to publish the contents of a grown table.
     private volatile long[][] pages = {new long[FIRST_LONGS]};
     private boolean isReleased;
 
-    /**
-     * No entries.
-     *
-     * @param memory that has the pages
-     */
     IndexEntries(IndexMemory memory) {
         this.memory = memory;
     }
 
-    /**
-     * Reads.
-     *
-     * @param at place below the end
-     * @return what was written there
-     */
     long get(int at) {
         return pages[at >>> PAGE_SHIFT][at & PAGE_MASK];
     }
 
-    /**
-     * Writes at the end.
-     *
-     * @param at the number of longs written before
-     * @param value to be written
-     */
     void add(int at, long value) {
         final int page = at >>> PAGE_SHIFT;
         long[][] table = pages;
@@ -74,11 +56,7 @@ final class IndexEntries {
         return table;
     }
 
-    /**
-     * Gives all full pages away. Called by the memory, under its monitor.
-     *
-     * @return the pages, none when this was called before
-     */
+    /** Detaches all full pages. Called under the pool's monitor. */
     List<long[]> releasePages() {
         final List<long[]> whole = new ArrayList<>();
         if (!isReleased) {

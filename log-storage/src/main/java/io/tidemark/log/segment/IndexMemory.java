@@ -9,9 +9,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages of memory for the entries of indexes. Those of segments that were closed or deleted are filled again by the
- * segments that are appended to, so that a log that has reached its size makes no garbage. Any thread; a page is asked
- * for once in some megabytes of batches.
+ * A pool of index pages. Active segments reuse the pages of closed or deleted ones, so a log in steady state does not
+ * allocate. Thread-safe; called once per several megabytes of batches.
  */
 public final class IndexMemory {
     /** Longs in a page. */
@@ -34,14 +33,8 @@ public final class IndexMemory {
     private final List<Returned> returned = new ArrayList<>();
     private final AtomicReference<byte @Nullable []> idleChunk = new AtomicReference<>();
 
-    /** Memory of which nothing was used yet. */
     public IndexMemory() {}
 
-    /**
-     * A page to be written to.
-     *
-     * @return a page with anything in it
-     */
     synchronized long[] take() {
         if (free.isEmpty()) {
             collect();
@@ -51,11 +44,8 @@ public final class IndexMemory {
     }
 
     /**
-     * Takes back the pages of an index to which nothing will be added. An index is looked at with a lease on its
-     * segment only, so that the pages are free when the last one is gone.
-     *
-     * @param entries that nobody finds from now on; given back once, more often has no effect
-     * @param leases mappings of the segment that may still be held
+     * Recycles an index's pages once the leases are released, since readers use an index only under a lease.
+     * Idempotent.
      */
     synchronized void giveBack(IndexEntries entries, List<MappedFile> leases) {
         final List<long[]> pages = entries.releasePages();
@@ -65,21 +55,12 @@ public final class IndexMemory {
         }
     }
 
-    /**
-     * Bytes through which the entries of an index go to their file.
-     *
-     * @return bytes with anything in them; one array is kept for the next segment when it is given back
-     */
     byte[] takeChunk() {
         final byte[] idle = idleChunk.getAndSet(null);
         return idle == null ? new byte[CHUNK_BYTES] : idle;
     }
 
-    /**
-     * Takes bytes back.
-     *
-     * @param chunk that the caller does not touch any more
-     */
+    /** Recycles a chunk, which the caller must no longer use. */
     void giveBack(byte[] chunk) {
         idleChunk.set(chunk);
     }
@@ -96,11 +77,6 @@ public final class IndexMemory {
         }
     }
 
-    /**
-     * The number of pages that wait for a use.
-     *
-     * @return a count
-     */
     synchronized int freePages() {
         return free.size();
     }

@@ -4,9 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bounds what the segments that nobody appends to take for their readers, mappings and the memory of their indexes:
- * when there is more than allowed, the least recently used segment loses both; leases go on. Any thread. There is a
- * lock because mapping is rare and slow anyhow; no lock of a segment is taken while it is held.
+ * An LRU bound on the mappings and index memory of inactive segments. Leases survive eviction. Thread-safe; no segment
+ * lock is taken while the cache lock is held.
  */
 public final class MappingCache {
     private final int mappingsMax;
@@ -15,41 +14,21 @@ public final class MappingCache {
     private final List<Segment> mapped = new ArrayList<>();
     private int ticks;
 
-    /**
-     * An empty cache.
-     *
-     * @param mappingsMax most mappings kept, 1 or more
-     * @param indexBytesMax most bytes of indexes kept; those of the last one used are kept in any case
-     */
     public MappingCache(int mappingsMax, long indexBytesMax) {
         this.mappingsMax = mappingsMax;
         this.indexBytesMax = indexBytesMax;
     }
 
-    /**
-     * The memory that all indexes share.
-     *
-     * @return the memory
-     */
     IndexMemory memory() {
         return memory;
     }
 
-    /**
-     * A number that grows with the use of mappings. Races only make the order of use less exact.
-     *
-     * @return the mark of a use
-     */
+    /** A number that grows with the use of mappings. Races only make the order of use less exact. */
     int tick() {
         return ++ticks;
     }
 
-    /**
-     * Counts a segment that was mapped or has loaded an index, and lets others go when there is too much. Not to be
-     * called with the lock of a segment held.
-     *
-     * @param segment that takes more than before
-     */
+    /** Registers a segment and evicts others if over the limit. The caller must not hold a segment lock. */
     void add(Segment segment) {
         for (final Segment victim : addAndChoose(segment)) {
             victim.evict();
@@ -87,20 +66,10 @@ public final class MappingCache {
         return oldest;
     }
 
-    /**
-     * Forgets a segment.
-     *
-     * @param segment that is unmapped or appended to from now on
-     */
     synchronized void remove(Segment segment) {
         mapped.remove(segment);
     }
 
-    /**
-     * The number of mappings counted.
-     *
-     * @return at most the limit
-     */
     public synchronized int size() {
         return mapped.size();
     }

@@ -31,62 +31,29 @@ public final class OffsetIndex {
     private final IndexEntries entries;
     private int count;
 
-    /**
-     * An empty index.
-     *
-     * @param bytesMax greatest size of its file
-     * @param memory for its entries
-     */
     public OffsetIndex(int bytesMax, IndexMemory memory) {
         entriesMax = bytesMax / ENTRY_BYTES;
         entries = new IndexEntries(memory);
     }
 
-    /**
-     * The relative offset of an entry.
-     *
-     * @param entry as a look-up returned it
-     * @return offset minus base offset
-     */
     public static int relativeOffset(long entry) {
         return (int) (entry >>> 32);
     }
 
-    /**
-     * The position of an entry.
-     *
-     * @param entry as a look-up returned it
-     * @return place in the segment in bytes
-     */
     public static int position(long entry) {
         return (int) entry;
     }
 
-    /**
-     * Whether no entry can be added.
-     *
-     * @return true when the file would pass its greatest size
-     */
     public boolean isFull() {
         return count >= entriesMax;
     }
 
-    /**
-     * The number of entries.
-     *
-     * @return a count
-     */
     public int entryCount() {
         // Acquire: pairs with the release in append, so that the entries below the count are seen.
         return (int) COUNT.getAcquire(this);
     }
 
-    /**
-     * Adds an entry at the end. Owned by the thread that appends to the segment.
-     *
-     * @param relativeOffset last offset of the batch minus the base offset, above that of the entry before
-     * @param position of the batch, above that of the entry before
-     */
+    /** Adds an entry at the end. Owned by the thread that appends to the segment. */
     public void append(int relativeOffset, int position) {
         final int at = count;
         if (at >= entriesMax) {
@@ -98,9 +65,8 @@ public final class OffsetIndex {
     }
 
     /**
-     * The entry with the greatest offset that is not above the one given.
+     * Returns the entry with the largest offset that is not above the one given.
      *
-     * @param relativeOffset offset minus base offset
      * @return an entry or {@link #NO_ENTRY}
      */
     public long floor(long relativeOffset) {
@@ -119,9 +85,8 @@ public final class OffsetIndex {
     }
 
     /**
-     * The entry with the greatest position that is not above the one given.
+     * Returns the entry with the largest position that is not above the one given.
      *
-     * @param position place in the segment in bytes
      * @return an entry or {@link #NO_ENTRY}
      */
     public long floorByPosition(long position) {
@@ -139,13 +104,6 @@ public final class OffsetIndex {
         return high < 0 ? NO_ENTRY : entries.get(high);
     }
 
-    /**
-     * A copy without the entries of the segment's end.
-     *
-     * @param sizeBytes where the segment of the copy ends
-     * @param memory for the copy
-     * @return a new index
-     */
     OffsetIndex copyUpTo(int sizeBytes, IndexMemory memory) {
         final OffsetIndex copy = new OffsetIndex(entriesMax * ENTRY_BYTES, memory);
         final int n = entryCount();
@@ -155,14 +113,6 @@ public final class OffsetIndex {
         return copy;
     }
 
-    /**
-     * Puts entries into a buffer as they stand in a file.
-     *
-     * @param from number of the first entry
-     * @param sizeBytes size of the segment; entries at or beyond it are left out
-     * @param into takes as many as there is room for
-     * @return number of the entry after them
-     */
     public int encode(int from, int sizeBytes, ByteBuffer into) {
         final int n = entryCount();
         int at = from;
@@ -173,32 +123,16 @@ public final class OffsetIndex {
         return at;
     }
 
-    /**
-     * What the entries take.
-     *
-     * @return bytes of memory
-     */
     long memoryBytes() {
         return (long) entryCount() * Long.BYTES;
     }
 
-    /**
-     * The entries, to be given back to their memory.
-     *
-     * @return what the index holds
-     */
     IndexEntries entries() {
         return entries;
     }
 
     /**
-     * Reads the bytes of a file. What they say is not proved by this, only that it is possible.
-     *
-     * @param bytes of the file
-     * @param sizeBytes size of the segment
-     * @param bytesMax greatest size of an index file
-     * @param memory for the entries
-     * @return the index; null when length, order or positions are impossible
+     * Parses an index file without checking it against the log. Returns null if length, order or positions are invalid.
      */
     public static @Nullable OffsetIndex decode(ByteBuffer bytes, int sizeBytes, int bytesMax, IndexMemory memory) {
         if (bytes.remaining() % ENTRY_BYTES != 0) {

@@ -19,10 +19,9 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of batches with its two indexes, seen by readers. It is mapped when somebody reads, and unmapped when it
- * was not used for long; the file itself is open only while it is appended to or not yet forced. What lies at or
- * beyond {@link #size()} does not belong to the segment. Any thread, except where a method names its owner; the
- * segment's own monitor guards mapping, indexes and handle while they are changed, which is rare.
+ * A file of batches and its two indexes. It is mapped on demand, and the file stays open only while active or
+ * unflushed. Bytes at or beyond {@link #size()} are not part of it. Thread-safe unless stated otherwise; the monitor
+ * guards changes to the mapping, indexes and handle.
  */
 public final class Segment {
     private static final VarHandle SIZE;
@@ -53,14 +52,10 @@ public final class Segment {
     private final List<MappedFile> replaced = new ArrayList<>(0);
 
     /**
-     * A segment whose file exists.
+     * Creates an instance.
      *
-     * @param directory that holds it
-     * @param baseOffset first offset that it may hold
-     * @param size bytes of it that belong to the log
-     * @param index of its batches, null when it shall be loaded or rebuilt on demand
-     * @param times of its batches, null when they shall be loaded or rebuilt on demand
-     * @param sealed whether it is forced, cut and has its indexes on disk
+     * @param index the index of its batches, null when it should be loaded or rebuilt on demand
+     * @param times the times of its batches, null when they should be loaded or rebuilt on demand
      */
     public Segment(
             SegmentDirectory directory,
@@ -78,30 +73,23 @@ public final class Segment {
         this.sealed = sealed;
     }
 
-    /**
-     * A segment that holds nothing yet.
-     *
-     * @param directory that holds it
-     * @param baseOffset first offset that it may hold
-     * @return the segment
-     */
     public static Segment empty(SegmentDirectory directory, long baseOffset) {
         return new Segment(directory, baseOffset, 0, directory.newOffsetIndex(), directory.newTimeIndex(), false);
     }
 
     /**
-     * The same file with an earlier end. It gets the open file; this segment is to be retired.
+     * Returns the same file with an earlier end. It gets the open file; this segment is to be retired.
      *
      * @param position where it ends, above 0
-     * @return a segment that is not sealed
      */
     public Segment shortenedTo(int position) {
         final MappedFile lease = acquire();
         if (lease == null) {
-            throw new IllegalStateException("segment is out of use: file=" + path);
+            throw new IllegalStateException("segment is retired: file=" + path);
         }
         try {
-            final OffsetIndex copy = index().copyUpTo(position, directory.cache().memory());
+            final OffsetIndex copy =
+                    index().copyUpTo(position, directory.cache().memory());
             final Segment shorter = new Segment(directory, baseOffset, position, copy, null, false);
             file.handOver(shorter.file, position);
             return shorter;
@@ -110,48 +98,24 @@ public final class Segment {
         }
     }
 
-    /**
-     * First offset that the segment may hold.
-     *
-     * @return an offset
-     */
     public long baseOffset() {
         return baseOffset;
     }
 
-    /**
-     * The file.
-     *
-     * @return its path
-     */
     public Path path() {
         return path;
     }
 
-    /**
-     * Bytes that belong to the log.
-     *
-     * @return a size in bytes
-     */
     public int size() {
         // Acquire: pairs with the release in publish, so that the bytes below the size are seen.
         return (int) SIZE.getAcquire(this);
     }
 
-    /**
-     * Shows more bytes to readers. Owned by the thread that appends.
-     *
-     * @param newSize bytes that are complete
-     */
+    /** Shows more bytes to readers. Owned by the thread that appends. */
     void publish(int newSize) {
         SIZE.setRelease(this, newSize);
     }
 
-    /**
-     * The mark of the last use.
-     *
-     * @return a tick of the cache
-     */
     int lastUsed() {
         return lastUsed;
     }
@@ -160,7 +124,6 @@ public final class Segment {
      * Takes a reference of the mapping, and maps the file when it is not mapped.
      *
      * @return the mapping, to be released; null when the segment was retired
-     * @throws StorageException when the file cannot be mapped
      */
     public @Nullable MappedFile acquire() {
         while (true) {
@@ -184,7 +147,7 @@ public final class Segment {
             try (FileHandle opened = directory.fileSystem().open(path, OpenMode.READ)) {
                 final int bytes = size();
                 if (opened.size() < bytes) {
-                    throw new CorruptLogException("segment file is shorter than the log that it held: file=" + path
+                    throw new CorruptLogException("segment file is shorter than expected: file=" + path
                             + ", sizeBytes=" + opened.size() + ", expectedBytes=" + bytes
                             + "; restore the file or fetch the log from another replica");
                 }
@@ -196,11 +159,7 @@ public final class Segment {
         return true;
     }
 
-    /**
-     * Puts the writer's mapping in place of one that readers made, and keeps it from being dropped.
-     *
-     * @param writable the mapping; the segment takes over the caller's reference
-     */
+    /** Installs the writer's mapping, taking over the caller's reference, and protects it from eviction. */
     synchronized void pin(MappedFile writable) {
         final MappedFile before = mapping;
         mapping = writable;
@@ -211,12 +170,7 @@ public final class Segment {
         }
     }
 
-    /**
-     * Makes the segment independent of its files' names, which are about to change: the mapping is there and stays
-     * until {@link #retire()}. Readers of an older view would look for it under the old name otherwise.
-     *
-     * @throws StorageException when the file cannot be mapped or read
-     */
+    /** Keeps the file mapped until {@link #retire()}, so that readers of an older view survive its renaming. */
     public synchronized void hold() {
         pinned = true;
         if (size() > 0) {
@@ -226,16 +180,12 @@ public final class Segment {
         held = true;
     }
 
-    /**
-     * Whether the segment has to do without its files. Guarded by its monitor.
-     *
-     * @return true after {@link #hold()}
-     */
+    /** Whether the segment has to do without its files. Guarded by its monitor. */
     boolean isHeld() {
         return held;
     }
 
-    /** Lets the mapping be dropped when others are used more: the segment is not appended to any more. */
+    /** Makes the mapping evictable once appends have ended. */
     public void unpin() {
         synchronized (this) {
             pinned = false;
@@ -246,7 +196,7 @@ public final class Segment {
         directory.cache().add(this);
     }
 
-    /** Drops mapping and indexes until somebody reads again; leases go on. */
+    /** Drops the mapping and indexes until the next read. Leases remain valid. */
     void evict() {
         final MappedFile dropped;
         synchronized (this) {
@@ -268,18 +218,15 @@ public final class Segment {
         }
     }
 
-    /** A mapping that new readers do not get any more may still be leased: the file must not be cut below it. */
+    /** A mapping that new readers do not get any more may still be leased: the file must not be truncated below it. */
     private void remember(MappedFile dropped) {
         replaced.removeIf(MappedFile::isUnmapped);
         replaced.add(dropped);
     }
 
     /**
-     * Takes the segment out of use; {@link #acquire()} returns null from now on, leases go on.
-     *
-     * @return the mappings on which there may be leases, also those that were dropped for want of use or replaced by
-     *     the writer's: the file must not be cut before they are gone
-     * @throws IOException when the file cannot be closed
+     * Retires the segment, so that {@link #acquire()} returns null. Returns all mappings that may still be leased,
+     * including evicted ones; the file must not be truncated until they are released.
      */
     public List<MappedFile> retire() throws IOException {
         final MappedFile dropped;
@@ -310,13 +257,10 @@ public final class Segment {
     }
 
     /**
-     * The position of the first batch that ends at or after an offset.
+     * Returns the position of the first batch that ends at or after an offset.
      *
-     * @param buffer the mapping's
-     * @param offset to look for
      * @param limit size of the segment as the caller saw it
-     * @return a position, {@code limit} when there is no such batch
-     * @throws CorruptLogException when what stands there is no batch
+     * @throws CorruptLogException if the batch header is invalid
      */
     public int positionOf(DirectBuffer buffer, long offset, int limit) {
         long entry = indexForReader().floor(offset - baseOffset);
@@ -335,10 +279,8 @@ public final class Segment {
     }
 
     /**
-     * The entry of the index with the greatest position that is not above the one given, if the log proves it.
+     * Returns the entry of the index with the largest position that is not above the one given, if the log verifies it.
      *
-     * @param buffer the mapping's
-     * @param position place in the segment
      * @param limit size of the segment as the caller saw it
      * @return an entry or {@link OffsetIndex#NO_ENTRY}
      */
@@ -347,12 +289,7 @@ public final class Segment {
         return entry != OffsetIndex.NO_ENTRY && isSound(buffer, entry, limit) ? entry : OffsetIndex.NO_ENTRY;
     }
 
-    /**
-     * The end of what is surely older than a timestamp. The caller holds a lease.
-     *
-     * @param timestamp to look for
-     * @return offset minus base offset, {@link TimeIndex#NO_ENTRY} when nothing surely is
-     */
+    /** See {@link TimeIndex#floorBelow}. Requires a lease. */
     public long offsetBelow(long timestamp) {
         final TimeIndex known = indexes.timesInMemory();
         if (known != null) {
@@ -363,7 +300,7 @@ public final class Segment {
         return found;
     }
 
-    /** The index for somebody who holds a lease. */
+    /** Requires a lease. */
     private OffsetIndex indexForReader() {
         final OffsetIndex known = indexes.offsetsInMemory();
         if (known != null) {
@@ -374,7 +311,7 @@ public final class Segment {
         return loaded;
     }
 
-    /** The indexes take memory now, of which there is only so much for segments that nobody appends to. */
+    /** Charges the loaded indexes to the cache. */
     private void countIndexes() {
         directory.cache().add(this);
         if (retired) {
@@ -382,7 +319,7 @@ public final class Segment {
         }
     }
 
-    /** Whether a batch stands where an entry says, and ends with the entry's offset. */
+    /** Whether an index entry matches the batch at its position. */
     private boolean isSound(DirectBuffer buffer, long entry, int limit) {
         final int at = OffsetIndex.position(entry);
         if (at < 0 || limit - at < BatchDescriptor.HEADER_LENGTH) {
@@ -396,13 +333,9 @@ public final class Segment {
     }
 
     /**
-     * The size of the batch at a position, after a check that a batch can stand there.
+     * Returns the size of the batch at a position.
      *
-     * @param buffer the mapping's
-     * @param at position
-     * @param limit size of the segment as the caller saw it
-     * @return bytes
-     * @throws CorruptLogException when what stands there is no batch
+     * @throws CorruptLogException if its header is invalid
      */
     public int batchSizeAt(DirectBuffer buffer, int at, int limit) {
         final int left = limit - at;
@@ -433,86 +366,54 @@ public final class Segment {
         }
         final int left = limit - at;
         final BatchDefect defect = BatchValidator.checkHeader(buffer, at, left, Integer.MAX_VALUE);
-        return new CorruptLogException("no batch where one was written: file=" + path + ", position=" + at + ", "
+        return new CorruptLogException("invalid batch header: file=" + path + ", position=" + at + ", "
                 + defect.textAt(buffer, at, left) + ", sizeBytes=" + limit
-                + "; the file is damaged, fetch the log from another replica");
+                + "; the file is corrupt, fetch the log from another replica");
     }
 
     /**
-     * The index. For the segment's writer, for whoever has a lease, and before anybody else knows the segment: others
-     * may find it filled by another one.
-     *
-     * @return the index
-     * @throws StorageException when the batches cannot be read
+     * Returns the offset index. Its pages are recycled, so the caller must be the writer, hold a lease, or not have
+     * published the segment yet.
      */
     public OffsetIndex index() {
         return indexes.offsets();
     }
 
-    /**
-     * The time index. For those who may have the {@link #index()}.
-     *
-     * @return the index
-     * @throws StorageException when the batches cannot be read
-     */
+    /** Returns the time index, under the same conditions as {@link #index()}. */
     TimeIndex times() {
         return indexes.times();
     }
 
     /**
-     * The greatest timestamp of the segment's batches. It is never taken from a file that nothing proves. Costs a small
-     * read for a closed segment that was not asked before, and a scan when its summary is missing.
+     * Returns the largest timestamp of the segment's batches. It is never taken from a file that nothing verifies.
+     * Costs a small read for a closed segment that was not asked before, and a scan when its summary is missing.
      *
-     * @return milliseconds since the epoch of Unix, -1 when no batch has a timestamp
-     * @throws StorageException when the batches cannot be read
+     * @return milliseconds since the Unix epoch, -1 when no batch has a timestamp
      */
     public long maxTimestamp() {
         return indexes.maxTimestamp();
     }
 
-    /**
-     * The memory that {@link #evict()} would free.
-     *
-     * @return bytes, about
-     */
     long indexBytes() {
         return indexes.memoryBytes();
     }
 
-    /**
-     * Whether derived files may be written for the segment. Guarded by its monitor.
-     *
-     * @return false while it is appended to, and after it was retired
-     */
+    /** Whether derived files may be written for the segment. Guarded by its monitor. */
     boolean hasFilesOfItsOwn() {
         return sealed && !retired;
     }
 
-    /**
-     * Whether the segment is forced, cut and has its index on disk.
-     *
-     * @return true when nothing is left to do for it
-     */
     public boolean isSealed() {
         return sealed;
     }
 
-    /**
-     * The open file for a writer; it stays open until {@link #unpin()} at least.
-     *
-     * @return the handle
-     * @throws IOException when it cannot be opened
-     */
+    /** The open file for a writer; it stays open until {@link #unpin()} at least. */
     synchronized FileHandle openForAppend() throws IOException {
         pinned = true;
         return file.open();
     }
 
-    /**
-     * Closes the file if no writer needs it. Everything was forced before, and nobody else forces it meanwhile.
-     *
-     * @throws IOException when it cannot be closed
-     */
+    /** Closes the file unless a writer needs it. It must be flushed, with no fsync in progress. */
     public void closeIfIdle() throws IOException {
         final FileHandle open;
         synchronized (this) {
@@ -523,42 +424,25 @@ public final class Segment {
         }
     }
 
-    /**
-     * Says that a process before this one stored a part of the file, so that a force alone may not bring it to the
-     * disk. Guarded by the log's flush lock.
-     *
-     * @param from where the part begins
-     * @param to where it ends
-     */
+    /** See {@link SegmentFile#doubt}. Requires the flush lock. */
     public void doubt(int from, int to) {
         file.doubt(from, to);
     }
 
-    /**
-     * Makes the content durable.
-     *
-     * @throws IOException when it may not be durable; asking again proves nothing
-     */
     public void force() throws IOException {
         if (!sealed) {
             file.force();
         }
     }
 
-    /**
-     * Cuts what lies beyond the size, unless a mapping of another size may still show it.
-     *
-     * @throws IOException when it cannot be cut
-     */
+    /** Truncates what lies beyond the size, unless a mapping of another size may still show it. */
     public void cut() throws IOException {
         file.open().truncate(size());
     }
 
     /**
-     * Writes the indexes and closes the file: nothing will be appended and everything is forced. Indexes are derived,
-     * so they are not forced.
-     *
-     * @throws IOException when an index cannot be written
+     * Writes the indexes and closes the file: nothing will be appended and everything is flushed. Indexes are derived,
+     * so they are not flushed.
      */
     public void seal() throws IOException {
         directory.writeIndexes(this, index(), times());
@@ -573,7 +457,7 @@ public final class Segment {
             open.close();
         }
         if (!isInUse) {
-            // Only now can the indexes go, whoever wanted their memory before.
+            // The indexes become evictable only now.
             countIndexes();
         }
     }

@@ -13,56 +13,32 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder of one log and what its segments have in common. Immutable; any thread.
+ * The directory of one log and what its segments have in common. Immutable; any thread.
  *
- * @param fileSystem that holds the folder
- * @param directory the folder
- * @param cache that bounds the mappings
- * @param indexBytesMax greatest size of an index file
+ * @param fileSystem the file system that holds the directory
+ * @param directory the directory
+ * @param cache the cache that bounds the mappings
+ * @param indexBytesMax maximum size of an index file
  * @param indexIntervalBytes bytes of batches between two entries of an index
  */
 public record SegmentDirectory(
         FileSystem fileSystem, Path directory, MappingCache cache, int indexBytesMax, int indexIntervalBytes) {
     private static final int COPY_BYTES = 1 << 18;
 
-    /** The entries of an index as they stand in its file. */
+    /** The entries of an index as they resides in its file. */
     @FunctionalInterface
     private interface EntrySource {
-        /**
-         * Puts entries into a buffer.
-         *
-         * @param from number of the first one
-         * @param into takes as many as there is room for
-         * @return number of the entry after them
-         */
         int encode(int from, ByteBuffer into);
     }
 
-    /**
-     * An index for a new segment.
-     *
-     * @return an empty index
-     */
     OffsetIndex newOffsetIndex() {
         return new OffsetIndex(indexBytesMax, cache.memory());
     }
 
-    /**
-     * A time index for a new segment.
-     *
-     * @return an empty index
-     */
     TimeIndex newTimeIndex() {
         return new TimeIndex(indexBytesMax, cache.memory());
     }
 
-    /**
-     * The path of a file of a segment.
-     *
-     * @param baseOffset of the segment
-     * @param suffix of the file
-     * @return a path
-     */
     public Path path(long baseOffset, String suffix) {
         return directory.resolve(SegmentFileName.of(baseOffset, suffix));
     }
@@ -70,8 +46,6 @@ public record SegmentDirectory(
     /**
      * Reads an offset index file.
      *
-     * @param baseOffset of the segment
-     * @param sizeBytes of the segment
      * @return the index; null when the file is missing, unreadable or impossible
      */
     @Nullable
@@ -81,9 +55,8 @@ public record SegmentDirectory(
     }
 
     /**
-     * Reads a time index file, if the summary of the segment proves it.
+     * Reads a time index file, if the summary of the segment verifies it.
      *
-     * @param segment to which it belongs
      * @return the index; null when one of the files is missing, unreadable or not of this segment
      */
     @Nullable
@@ -100,8 +73,7 @@ public record SegmentDirectory(
     /**
      * Reads the summary of a segment.
      *
-     * @param segment to which it belongs
-     * @return the summary; null when it is missing, unreadable, damaged or not of this segment as it is now
+     * @return the summary; null when it is missing, unreadable, corrupt or not of this segment as it is now
      */
     @Nullable
     SegmentSummary readSummary(Segment segment) {
@@ -125,11 +97,8 @@ public record SegmentDirectory(
     }
 
     /**
-     * The content of a derived file: whatever is wrong with it costs a scan and nothing else.
+     * Returns the content of a derived file: whatever is wrong with it costs a scan and nothing else.
      *
-     * @param baseOffset in its name
-     * @param suffix of its name
-     * @param bytesMax greatest size that is read
      * @return null when it is missing, unreadable or larger
      */
     public @Nullable ByteBuffer readDerived(long baseOffset, String suffix, int bytesMax) {
@@ -150,14 +119,6 @@ public record SegmentDirectory(
         }
     }
 
-    /**
-     * Writes the indexes of a segment and the summary that proves the time index.
-     *
-     * @param segment that is not appended to any more
-     * @param index its offset index
-     * @param times its time index
-     * @throws IOException when they cannot be written
-     */
     void writeIndexes(Segment segment, OffsetIndex index, TimeIndex times) throws IOException {
         final byte[] chunk = cache.memory().takeChunk();
         try {
@@ -199,7 +160,7 @@ public record SegmentDirectory(
         return (int) crc.getValue();
     }
 
-    /** Sums a segment up; the scan begins at the last batch that the index knows. */
+    /** Builds the summary by scanning from the last index entry. */
     private @Nullable SegmentSummary summaryOf(
             Segment segment, OffsetIndex index, long maxTimestamp, int crc, byte[] chunk) throws IOException {
         final int size = segment.size();
@@ -222,14 +183,6 @@ public record SegmentDirectory(
         }
     }
 
-    /**
-     * Writes a derived file, and does not force it.
-     *
-     * @param baseOffset in its name
-     * @param suffix of its name
-     * @param content the whole of it
-     * @throws IOException when it cannot be written
-     */
     public void writeDerived(long baseOffset, String suffix, ByteBuffer content) throws IOException {
         try (FileHandle file = fileSystem.open(path(baseOffset, suffix), OpenMode.CREATE)) {
             file.truncate(0);
@@ -238,13 +191,8 @@ public record SegmentDirectory(
     }
 
     /**
-     * Makes a segment's file end durably where its live batches end, and removes the mark that said so.
-     *
-     * @param baseOffset of the segment
-     * @param sizeBytes where it shall end
-     * @param isLeased whether the dead tail may be looked at: then a copy of the live part takes the file's place, and
-     *     the old file lives on without a name until the last lease is given back
-     * @throws IOException when it may not be durable
+     * Durably trims a truncated segment and removes its marker. A leased file is instead replaced by a copy of its live
+     * part, and stays readable until the last lease is released.
      */
     public void cutTail(long baseOffset, int sizeBytes, boolean isLeased) throws IOException {
         final Path path = path(baseOffset, SegmentFileName.LOG);
@@ -284,13 +232,6 @@ public record SegmentDirectory(
         }
     }
 
-    /**
-     * Builds the indexes of a segment from its batches, read through the channel.
-     *
-     * @param segment to look through
-     * @return the builder, which is finished
-     * @throws StorageException when the file cannot be read
-     */
     public IndexBuilder buildIndexes(Segment segment) {
         final IndexBuilder builder = new IndexBuilder(this, segment.baseOffset());
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {

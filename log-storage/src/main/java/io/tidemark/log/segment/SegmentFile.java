@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open file of a segment that is appended to or not yet forced. It is kept open until then, because the system
- * reports a failed write only to files that were open when it failed. Any thread; the monitor guards the handle.
+ * The open file of a segment that is appended to or not yet flushed. It is kept open until then, because the system
+ * reports a failed write only to files that were open when it failed. Thread-safe; the monitor guards the handle.
  */
 final class SegmentFile {
     private static final int CHUNK_BYTES = 1 << 16;
@@ -21,23 +21,12 @@ final class SegmentFile {
     private int doubtFrom;
     private int doubtTo;
 
-    /**
-     * A file that is not open yet.
-     *
-     * @param fileSystem that holds it
-     * @param path of the file
-     */
     SegmentFile(FileSystem fileSystem, Path path) {
         this.fileSystem = fileSystem;
         this.path = path;
     }
 
-    /**
-     * The open file; it is opened when it is not.
-     *
-     * @return the handle
-     * @throws IOException when it cannot be opened
-     */
+    /** The open file; it is opened when it is not. */
     synchronized FileHandle open() throws IOException {
         FileHandle open = handle;
         if (open == null) {
@@ -47,23 +36,13 @@ final class SegmentFile {
         return open;
     }
 
-    /**
-     * Gives the open file away.
-     *
-     * @return the handle, to be closed by the caller; null when there is none
-     */
+    /** Detaches the handle, if any. The caller must close it. */
     synchronized @Nullable FileHandle take() {
         final FileHandle open = handle;
         handle = null;
         return open;
     }
 
-    /**
-     * Gives the open file, and what is doubted of it, to another view of the same file.
-     *
-     * @param successor that takes them
-     * @param size of the successor's segment
-     */
     void handOver(SegmentFile successor, int size) {
         final FileHandle open = take();
         synchronized (successor) {
@@ -73,23 +52,15 @@ final class SegmentFile {
     }
 
     /**
-     * Says that a process before this one stored a part of the file. If a force of it failed, the system takes the
-     * pages for clean although they never got to the disk, and no force will bring them there: they must be stored
-     * again before. Guarded by the log's flush lock.
-     *
-     * @param from where the part begins
-     * @param to where it ends
+     * Marks a range written by an earlier process to be rewritten before the next fsync. A failed fsync may have left
+     * those pages clean but unwritten. Requires the flush lock.
      */
     void doubt(int from, int to) {
         doubtFrom = from;
         doubtTo = to;
     }
 
-    /**
-     * Makes the content durable. Under the log's flush lock.
-     *
-     * @throws IOException when it may not be durable; asking again proves nothing
-     */
+    /** Makes the content durable. Under the log's flush lock. */
     void force() throws IOException {
         if (doubtFrom < doubtTo) {
             storeAgain();

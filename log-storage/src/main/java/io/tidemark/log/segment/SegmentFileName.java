@@ -2,7 +2,7 @@ package io.tidemark.log.segment;
 
 /**
  * Names of the files of a segment: its base offset with 20 digits and a suffix, as Kafka names them. The suffixes
- * {@code .truncated}, {@code .deleted} and {@code .tmp} stand for files that no reader of closed folders meets, and
+ * {@code .truncated}, {@code .deleted} and {@code .tmp} stand for files that no reader of closed directories meets, and
  * {@code .summary} for one that Kafka ignores.
  */
 public final class SegmentFileName {
@@ -12,9 +12,9 @@ public final class SegmentFileName {
     public static final String INDEX = ".index";
     /** Time index. */
     public static final String TIME_INDEX = ".timeindex";
-    /** What proves the time index. */
+    /** The summary that verifies the time index. */
     public static final String SUMMARY = ".summary";
-    /** What the log held of its idempotent producers before the offset, which need not be that of a segment. */
+    /** The producer state before the offset, which need not be that of a segment. */
     public static final String SNAPSHOT = ".snapshot";
     /** Where a segment ends whose dead tail has not been cut yet. */
     public static final String TRUNCATED = ".truncated";
@@ -28,24 +28,16 @@ public final class SegmentFileName {
     private SegmentFileName() {}
 
     /**
-     * The name of a file of a segment.
+     * Returns the name of a file of a segment.
      *
-     * @param baseOffset of the segment, 0 or more
-     * @param suffix one of the constants
-     * @return digits and suffix
+     * @param baseOffset the base offset of the segment, 0 or more
      */
     public static String of(long baseOffset, String suffix) {
         final String digits = Long.toString(baseOffset);
         return "0".repeat(DIGITS - digits.length()) + digits + suffix;
     }
 
-    /**
-     * The base offset that a file's name states.
-     *
-     * @param name of a file
-     * @param suffix that it must have
-     * @return the offset, -1 when the name is not one of a segment's file with this suffix
-     */
+    /** Parses the base offset, or returns -1 if this is not a segment file name with the suffix. */
     public static long baseOffset(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {
             return -1;

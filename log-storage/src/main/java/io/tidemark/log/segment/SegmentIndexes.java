@@ -6,9 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two indexes of a segment, while they are in memory: loaded from their files when somebody asks, or rebuilt from
- * the batches when a file is no good. A segment that is held while its files get other names has the indexes that are
- * in memory, or else empty ones: its last readers walk its batches. Any thread; the segment's monitor guards changes.
+ * A segment's two indexes, loaded on demand and rebuilt if their files are invalid. A segment held for renaming uses
+ * the loaded indexes or empty ones. Thread-safe; the segment's monitor guards changes.
  */
 final class SegmentIndexes {
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -20,14 +19,13 @@ final class SegmentIndexes {
     private volatile long sealedMaxTimestamp = UNKNOWN;
 
     /**
-     * The indexes of a segment.
+     * Creates an instance.
      *
-     * @param segment to which they belong
-     * @param directory that holds their files
      * @param offsets null when it is not in memory
      * @param times null when it is not in memory
      */
-    SegmentIndexes(Segment segment, SegmentDirectory directory, @Nullable OffsetIndex offsets, @Nullable TimeIndex times) {
+    SegmentIndexes(
+            Segment segment, SegmentDirectory directory, @Nullable OffsetIndex offsets, @Nullable TimeIndex times) {
         this.segment = segment;
         this.directory = directory;
         this.offsets = offsets;
@@ -35,7 +33,7 @@ final class SegmentIndexes {
     }
 
     /**
-     * The offset index, if it need not be loaded.
+     * Returns the offset index, if it need not be loaded.
      *
      * @return the index or null
      */
@@ -45,7 +43,7 @@ final class SegmentIndexes {
     }
 
     /**
-     * The time index, if it need not be loaded.
+     * Returns the time index, if it need not be loaded.
      *
      * @return the index or null
      */
@@ -54,12 +52,6 @@ final class SegmentIndexes {
         return times;
     }
 
-    /**
-     * The offset index.
-     *
-     * @return the index
-     * @throws io.tidemark.log.StorageException when the batches cannot be read
-     */
     OffsetIndex offsets() {
         final OffsetIndex known = offsets;
         if (known != null) {
@@ -81,12 +73,7 @@ final class SegmentIndexes {
         }
     }
 
-    /**
-     * Builds the offset index from the batches, because the one that is there is wrong.
-     *
-     * @return the new index
-     * @throws io.tidemark.log.StorageException when the batches cannot be read
-     */
+    /** Builds the offset index from the batches, because the one that is there is wrong. */
     OffsetIndex rebuild() {
         synchronized (segment) {
             if (segment.isHeld()) {
@@ -95,7 +82,7 @@ final class SegmentIndexes {
             final IndexBuilder rebuilt = directory.buildIndexes(segment);
             offsets = rebuilt.index();
             if (times == null) {
-                // One that is there is right, and may be the one that is added to.
+                // Keep an existing time index: it is valid, and the writer may be using it.
                 times = rebuilt.times();
             }
             writeBack(rebuilt);
@@ -109,19 +96,12 @@ final class SegmentIndexes {
             try {
                 directory.writeIndexes(segment, rebuilt.index(), rebuilt.times());
             } catch (final IOException e) {
-                // Derived files: what is there now is no worse than what was there before, and proves itself or is
-                // built again. The scan has told what the reader wanted to know.
+                // Harmless: these files are verified or rebuilt on load, and the scan already has the result.
                 sealedMaxTimestamp = rebuilt.times().maxTimestamp();
             }
         }
     }
 
-    /**
-     * The time index.
-     *
-     * @return the index
-     * @throws io.tidemark.log.StorageException when the batches cannot be read
-     */
     TimeIndex times() {
         final TimeIndex known = times;
         if (known != null) {
@@ -149,10 +129,9 @@ final class SegmentIndexes {
     }
 
     /**
-     * The greatest timestamp of the segment's batches.
+     * Returns the largest timestamp of the segment's batches.
      *
-     * @return milliseconds since the epoch of Unix, -1 when no batch has a timestamp
-     * @throws io.tidemark.log.StorageException when the batches cannot be read
+     * @return milliseconds since the Unix epoch, -1 when no batch has a timestamp
      */
     long maxTimestamp() {
         final TimeIndex current = times;
@@ -171,23 +150,13 @@ final class SegmentIndexes {
         return known;
     }
 
-    /**
-     * What they take.
-     *
-     * @return bytes of memory
-     */
     long memoryBytes() {
         final OffsetIndex byOffset = offsets;
         final TimeIndex byTime = times;
         return (byOffset == null ? 0 : byOffset.memoryBytes()) + (byTime == null ? 0 : byTime.memoryBytes());
     }
 
-    /**
-     * Lets the memory be used again once nobody can look anything up. The indexes stay where they are for those who
-     * still may. Guarded by the segment's monitor.
-     *
-     * @param leases mappings of the segment that may be held
-     */
+    /** Recycles the memory after the last lease. Requires the segment's monitor. */
     void giveBack(List<MappedFile> leases) {
         final OffsetIndex byOffset = offsets;
         final TimeIndex byTime = times;
@@ -199,11 +168,7 @@ final class SegmentIndexes {
         }
     }
 
-    /**
-     * Gives the memory back, and loads the indexes again for the next one who asks. Guarded by the segment's monitor.
-     *
-     * @param leases mappings of the segment that may be held
-     */
+    /** Recycles the memory and reloads the indexes on next use. Requires the segment's monitor. */
     void drop(List<MappedFile> leases) {
         giveBack(leases);
         offsets = null;

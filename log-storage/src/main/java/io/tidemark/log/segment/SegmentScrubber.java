@@ -17,13 +17,12 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the batches of a closed segment again, a piece of the file at a time, whatever lengths the bytes claim: order
- * of offsets and epochs, and checksums. Reads through the channel, because summing a mapped page that cannot be had
- * kills the JVM, and keeps no file open in between. What looks damaged is read a second time before it is called so.
- * Used once, by one thread.
+ * Verifies offsets, epochs and checksums of a closed segment, one chunk at a time, keeping no file open in between.
+ * Reads through the channel, like {@link BatchScanner}. Corruption is confirmed by a second read before it is reported.
+ * Single use, one thread.
  */
 public final class SegmentScrubber {
-    /** Most bytes that are read at a time: some milliseconds on a slow disk. */
+    /** Maximum number of bytes that are read at a time: some milliseconds on a slow disk. */
     public static final int PIECE_BYTES = 128 * 1024;
 
     private final FileSystem fileSystem;
@@ -33,7 +32,7 @@ public final class SegmentScrubber {
     private final byte[] piece;
     private final UnsafeBuffer buffer;
     private final CRC32C crc = new CRC32C();
-    /** Where the current batch begins; all before it are good. */
+    /** Where the current batch begins; all before it are valid. */
     private int position;
     /** Where the next byte to be checked lies: at {@link #position} as long as the header was not seen. */
     private int checkedTo;
@@ -47,11 +46,8 @@ public final class SegmentScrubber {
     private boolean isInDoubt;
 
     /**
-     * A scrubber before the first batch.
+     * Creates an instance.
      *
-     * @param fileSystem that holds the file
-     * @param segment that is closed
-     * @param endOffset where the next segment begins
      * @param piece {@link #PIECE_BYTES} long; belongs to the scrubber as long as it is used
      */
     public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, byte[] piece) {
@@ -64,40 +60,24 @@ public final class SegmentScrubber {
         this.nextOffset = segment.baseOffset();
     }
 
-    /**
-     * What is checked.
-     *
-     * @return the segment
-     */
     public Segment segment() {
         return segment;
     }
 
     /**
-     * How much {@link #next()} is going to read.
+     * Returns how much {@link #next()} is going to read.
      *
-     * @return bytes, 0 when all batches are good
+     * @return bytes, 0 when all batches are valid
      */
     public int nextBytes() {
         return Math.min(piece.length, size - checkedTo);
     }
 
-    /**
-     * Whether something looked damaged and is to be read again, which should not wait.
-     *
-     * @return false once it was found to be good
-     */
     public boolean isInDoubt() {
         return isInDoubt;
     }
 
-    /**
-     * Checks the next piece.
-     *
-     * @return what is damaged, seen twice, if the file still is what the log consists of; null when nothing is known to
-     *     be
-     * @throws IOException when the file cannot be opened for a reason that says nothing about what is in it
-     */
+    /** Checks the next chunk and returns confirmed corruption, or null. An IOException does not imply corruption. */
     public @Nullable CorruptLogException next() throws IOException {
         String problem;
         IOException cause = null;
@@ -129,13 +109,13 @@ public final class SegmentScrubber {
             return null;
         }
         return new CorruptLogException(
-                "closed segment is damaged: file=" + segment.path() + ", position=" + position + ", offset="
+                "closed segment is corrupt: file=" + segment.path() + ", position=" + position + ", offset="
                         + nextOffset + ", problem=" + problem
-                        + "; nothing was cut; fetch the log from another replica or restore the file",
+                        + "; nothing was truncated; fetch the log from another replica or restore the file",
                 cause);
     }
 
-    /** Goes through a piece as far as it holds whole headers; returns what is wrong, null when nothing is. */
+    /** Checks a chunk up to its last complete header, and returns the problem or null. */
     private @Nullable String check(int bytes) {
         final int start = checkedTo;
         final int end = start + bytes;
@@ -185,7 +165,7 @@ public final class SegmentScrubber {
                     + ", nextSegment=" + endOffset;
         }
         if (batchEpoch < epoch) {
-            return "epochs go back, field=partitionLeaderEpoch, stored=" + batchEpoch + ", before=" + epoch;
+            return "leader epoch decreases, field=partitionLeaderEpoch, stored=" + batchEpoch + ", before=" + epoch;
         }
         batchEnd = position + (int) BatchDescriptor.sizeInBytes(buffer, at);
         storedCrc = buffer.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN);

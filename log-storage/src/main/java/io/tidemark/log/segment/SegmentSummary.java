@@ -7,8 +7,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a closed segment says about itself, so that its time index need not be trusted and need not be built anew: an
- * entry of a time index is a claim about all batches before it, which no look at a single batch can prove. The summary
+ * Verifies a closed segment's time index without rebuilding it: an
+ * entry of a time index is a claim about all batches before it, which no single batch can confirm. The summary
  * belongs to the segment if the last batch is the one it names and ends where the segment ends. Layout of the file,
  * which is ours, big-endian:
  *
@@ -40,12 +40,6 @@ record SegmentSummary(
 
     private static final int VERSION = 1;
 
-    /**
-     * The CRC32C of bytes of our own.
-     *
-     * @param bytes from position to limit, which stay
-     * @return the sum
-     */
     static int crcOf(ByteBuffer bytes) {
         final CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate());
@@ -53,11 +47,8 @@ record SegmentSummary(
     }
 
     /**
-     * Whether a segment is the one that was summed up.
+     * Returns whether a segment is the one that was summed up.
      *
-     * @param size of the segment
-     * @param buffer that holds the header of the batch at {@link #lastPosition}; not looked at for an empty segment
-     * @param index where that header begins
      * @return false when the summary is about something else
      */
     boolean isOf(int size, DirectBuffer buffer, int index) {
@@ -70,11 +61,6 @@ record SegmentSummary(
                         && buffer.getInt(index + BatchDescriptor.CRC, java.nio.ByteOrder.BIG_ENDIAN) == lastCrc);
     }
 
-    /**
-     * The bytes for the file.
-     *
-     * @return a new buffer, ready to be written
-     */
     ByteBuffer encode() {
         final ByteBuffer bytes = ByteBuffer.allocate(BYTES);
         bytes.putInt(VERSION).putInt(sizeBytes).putInt(lastPosition).putInt(lastCrc);
@@ -85,8 +71,7 @@ record SegmentSummary(
     /**
      * Reads the bytes of a file.
      *
-     * @param bytes of the file
-     * @return the summary; null when it is damaged or of another version
+     * @return the summary; null when it is corrupt or of another version
      */
     static @Nullable SegmentSummary decode(ByteBuffer bytes) {
         if (bytes.remaining() != BYTES

@@ -15,23 +15,21 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores batches into the mapping of the active segment, or gathers them and writes them through its channel; readers
- * use the mapping either way. The mapping covers the whole capacity; blocks exist up to
- * {@link #allocatedBytes()} only, and nothing is ever stored beyond, so that a full disk is met by the preallocation
- * as an exception and never by a store as a signal.
+ * Writes batches to the active segment, through its mapping or, buffered, through its channel. It never writes beyond
+ * {@link #allocatedBytes()}, so a full disk causes an exception in preallocation and never a SIGBUS.
  *
- * <p>Storing is owned by the log's owner thread. Preallocation is done by the maintenance thread, or by the owner when
- * it has caught up; the monitor of this object keeps the two apart and is not taken by a store that has room.
+ * <p>Only the owner thread writes. The maintenance thread preallocates, as does the owner when it runs out of space.
+ * The monitor serializes preallocation and is not taken by a write that has room.
  */
 public final class SegmentWriter {
     /**
      * How segments are written.
      *
-     * @param segmentBytes greatest size of a segment
+     * @param segmentBytes maximum size of a segment
      * @param indexIntervalBytes bytes of batches between two index entries
      * @param extentMin bytes of the first extent
      * @param extentMax bytes of the largest extent
-     * @param reserve that is asked before blocks are written
+     * @param reserve the reserve that is asked before blocks are written
      * @param isGathering whether batches are collected and written through the channel, not stored into the mapping
      */
     public record Settings(
@@ -45,13 +43,13 @@ public final class SegmentWriter {
     private static final int PAGE = 4096;
     private static final int SCRATCH_MIN = 16 * 1024;
     /**
-     * From this length on a batch is written through the channel. Measured on Linux 6.18 with ext4: the first store
-     * into a page that is mapped costs 6.1 µs of a processor, whoever takes it, and writing the page 0.9 µs.
+     * Minimum length written through the channel. On Linux 6.18 with ext4, the first store to a mapped page costs 6.1
+     * µs of CPU and writing the page costs 0.9 µs.
      */
     private static final int WRITTEN_MIN = PAGE;
-    /** Longer ones are stored, so that no log keeps much memory for copies. */
+    /** Longer batches use the mapping, to bound the copy buffer. */
     private static final int WRITTEN_MAX = 64 * 1024;
-    /** A few small batches among large ones do not have pages touched that hardly anything is stored into. */
+    /** Hysteresis, so that a few small batches among large ones do not trigger page pre-touching. */
     private static final int BALANCE_MAX = 256 * 1024;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 * 1024).asReadOnlyBuffer();
@@ -79,12 +77,9 @@ public final class SegmentWriter {
     private int gathered;
 
     /**
-     * Maps a segment for appending.
+     * Creates an instance.
      *
-     * @param segment whose file ends at its size
-     * @param settings how it is written
-     * @throws IOException when the file cannot be opened or mapped
-     * @throws CorruptLogException when the file has lost its end
+     * @throws CorruptLogException if the file has lost its end
      */
     public SegmentWriter(Segment segment, Settings settings) throws IOException {
         this.segment = segment;
@@ -95,7 +90,7 @@ public final class SegmentWriter {
         file = segment.openForAppend();
         if (file.size() < size) {
             // The mapping would make it as long as before, with zeros where batches were.
-            throw new CorruptLogException("segment file is shorter than the log that it held: file=" + segment.path()
+            throw new CorruptLogException("segment file is shorter than expected: file=" + segment.path()
                     + ", sizeBytes=" + file.size() + ", expectedBytes=" + size
                     + "; restore the file or fetch the log from another replica");
         }
@@ -111,52 +106,27 @@ public final class SegmentWriter {
         segment.pin(mapping);
     }
 
-    /**
-     * The segment that is appended to.
-     *
-     * @return the segment
-     */
     public Segment segment() {
         return segment;
     }
 
-    /**
-     * End of the part that has blocks on the disk.
-     *
-     * @return a position
-     */
     public int allocatedBytes() {
         return allocated;
     }
 
-    /**
-     * How often an append had to preallocate because the maintenance was behind.
-     *
-     * @return a count
-     */
+    /** How often an append had to preallocate because the maintenance was behind. */
     public long stalls() {
         return stalls;
     }
 
-    /**
-     * Whether a batch must go into another segment.
-     *
-     * @param sizeInBytes of the batch
-     * @param lastOffset of the batch
-     * @return true when it does not fit by bytes, relative offset or index
-     */
+    /** Whether a batch must go into another segment. */
     public boolean mustRoll(int sizeInBytes, long lastOffset) {
         final int size = segment.size() + gathered;
         return lastOffset - segment.baseOffset() > Integer.MAX_VALUE
                 || (size > 0 && (sizeInBytes > capacity - size || index.isFull()));
     }
 
-    /**
-     * Makes sure that blocks exist for so many bytes after the size.
-     *
-     * @param sizeInBytes of the batch to come
-     * @throws IOException when the disk is full or fails
-     */
+    /** Makes sure that blocks exist for so many bytes after the size. */
     public void reserve(int sizeInBytes) throws IOException {
         final int end = segment.size() + gathered + sizeInBytes;
         if (end > allocated) {
@@ -183,7 +153,6 @@ public final class SegmentWriter {
      * Preallocates the next extent when the writer has used most of the blocks. Called by the maintenance thread.
      *
      * @return the number of extents made, 0 or 1
-     * @throws IOException when the disk is full or fails
      */
     public synchronized int preallocateAhead() throws IOException {
         final int from = allocated;
@@ -194,22 +163,18 @@ public final class SegmentWriter {
         final long extent = Math.max(settings.extentMin(), Math.min(settings.extentMax(), from));
         final int to = (int) Math.min(capacity, roundedUp(from + extent));
         if (!settings.reserve().tryTake(to - (long) from)) {
-            // No error: there is room left, and the append that has none asks for less.
+            // Not an error: there is still room, and an append requests a smaller extent.
             return 0;
         }
         extend(to);
         if (settings.isGathering()) {
-            // So that the blocks are the file's on the disk too, and a force of batches writes nothing but batches.
+            // Persist the block allocation now, so that later fsyncs write only data.
             file.force();
         }
         return 1;
     }
 
-    /**
-     * Writes zeros, so that the blocks exist, and then stores into each page once if batches are stored there: the
-     * first store into a page that was only written by the channel costs a fault, which is taken here and not in an
-     * append.
-     */
+    /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
         final int from = allocated;
         int at = from;
@@ -225,11 +190,8 @@ public final class SegmentWriter {
     }
 
     /**
-     * Whether a batch is gathered, to be written by {@link #writeGathered}, and not stored into the mapping: every
-     * batch of a log that gathers, and those of others that are cheaper to write.
-     *
-     * @param length of the batch
-     * @return true if {@link #publish} does not show it to readers yet
+     * Whether a batch is buffered, to be written by {@link #writeGathered}, and not stored into the mapping: every
+     * batch of a log that buffers, and those of others that are cheaper to write.
      */
     public boolean gathers(int length) {
         return settings.isGathering() || (length >= WRITTEN_MIN && length <= WRITTEN_MAX);
@@ -238,11 +200,6 @@ public final class SegmentWriter {
     /**
      * Stores one checked batch at the end. Readers do not see it before {@link #publish}.
      *
-     * @param batch that holds the bytes
-     * @param from where the batch begins
-     * @param length of the batch; {@link #reserve} was called for it
-     * @param baseOffset to be given to it
-     * @param leaderEpoch to be given to it
      * @param stamp the time of the append to be given to it, null when it keeps that of its producer
      * @return false when the memory does not hold what was stored: the disk failed under the mapping
      */
@@ -272,11 +229,11 @@ public final class SegmentWriter {
         }
         target.putInt(at + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
         target.putInt(at + BatchDescriptor.LENGTH, length - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
-        // The offset is not covered by the checksum. It comes last, so that a process killed in between leaves a zero
-        // offset, which recovery refuses by its order, and never a wrong one. The fence keeps the compiler to that.
+        // The checksum does not cover the offset. Writing it last means that a crash leaves zero, which recovery
+        // rejects as out of order. The fence prevents reordering.
         VarHandle.releaseFence();
         target.putLong(at + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
-        // Keeps the compiler from answering the loads below out of its registers.
+        // Prevents the compiler from serving the loads below from registers.
         VarHandle.acquireFence();
         final int tail = length - Long.BYTES;
         return target.getLong(at + BatchDescriptor.BASE_OFFSET, BIG_ENDIAN) == baseOffset
@@ -316,7 +273,7 @@ public final class SegmentWriter {
     }
 
     /**
-     * Bytes that were gathered and not written yet.
+     * Bytes that were buffered and not written yet.
      *
      * @return a size, 0 when batches are stored into the mapping
      */
@@ -324,11 +281,6 @@ public final class SegmentWriter {
         return gathered;
     }
 
-    /**
-     * Writes what was gathered and shows it to readers of this segment.
-     *
-     * @throws IOException when not all of it could be written; nothing of it is shown
-     */
     public void writeGathered() throws IOException {
         final ByteBuffer source = scratch;
         if (gathered > 0 && source != null) {
@@ -339,12 +291,7 @@ public final class SegmentWriter {
         }
     }
 
-    /**
-     * Indexes the stored batch and shows it to readers of this segment, unless it was only gathered.
-     *
-     * @param lastOffset of the batch
-     * @param length of the batch
-     */
+    /** Indexes the stored batch and shows it to readers of this segment, unless it was only buffered. */
     public void publish(long lastOffset, int length) {
         final int at = segment.size();
         if (gathers(length)) {
@@ -357,11 +304,7 @@ public final class SegmentWriter {
         }
     }
 
-    /**
-     * Ends appending: no extent is added any more, and the unused tail is cut.
-     *
-     * @throws IOException when the file cannot be cut
-     */
+    /** Ends appending: no extent is added any more, and the unused tail is truncated. */
     public synchronized void stop() throws IOException {
         stopped = true;
         index.finish();

@@ -7,10 +7,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sparse index from timestamps to offsets in one segment, in memory. An entry says that its timestamp is the greatest
+ * A sparse index from timestamps to offsets in one segment, in memory. An entry says that its timestamp is the largest
  * one of all batches up to the one that ends with its offset; entries grow strictly in both. In a file each takes
  * twelve bytes, big-endian: timestamp (8), offset minus the segment's base (4); the last entry of a closed segment
- * holds the greatest timestamp of all. Appended to by one thread; read by any, which holds a lease on the segment once
+ * holds the largest timestamp of all. Appended to by one thread; read by any, which holds a lease on the segment once
  * the index belongs to one.
  */
 public final class TimeIndex {
@@ -34,30 +34,19 @@ public final class TimeIndex {
     }
 
     private final int entriesMax;
-    /** Timestamp and offset take turns. */
+    /** Alternating timestamps and offsets. */
     private final IndexEntries entries;
 
     private int count;
     private long maxTimestamp = BatchDescriptor.NO_TIMESTAMP;
     private long offsetOfMax;
 
-    /**
-     * An empty index.
-     *
-     * @param bytesMax greatest size of its file
-     * @param memory for its entries
-     */
     public TimeIndex(int bytesMax, IndexMemory memory) {
         entriesMax = bytesMax / ENTRY_BYTES;
         entries = new IndexEntries(memory);
     }
 
-    /**
-     * Takes a batch into account. Owned by the thread that appends to the segment.
-     *
-     * @param timestamp greatest one of the batch
-     * @param relativeOffset last offset of the batch minus the base offset
-     */
+    /** Takes a batch into account. Owned by the thread that appends to the segment. */
     public void add(long timestamp, long relativeOffset) {
         if (timestamp > maxTimestamp) {
             offsetOfMax = relativeOffset;
@@ -66,14 +55,14 @@ public final class TimeIndex {
         }
     }
 
-    /** Adds an entry for the greatest timestamp so far, if there is none and there is room. By the appending thread. */
+    /** Adds an entry for the largest timestamp so far, if there is none and there is room. By the appending thread. */
     public void addEntry() {
         if (!isFull()) {
             finish();
         }
     }
 
-    /** Adds the last entry, for which there always is room, if the greatest timestamp has none. */
+    /** Adds the last entry, for which there always is room, if the largest timestamp has none. */
     public void finish() {
         final int at = count;
         final long before = at == 0 ? BatchDescriptor.NO_TIMESTAMP : entries.get((at - 1) * SLOTS);
@@ -87,41 +76,27 @@ public final class TimeIndex {
         COUNT.setRelease(this, at + 1);
     }
 
-    /**
-     * Whether the segment should be rolled: one more entry would pass the greatest size of the file.
-     *
-     * @return true when only the last entry has room
-     */
+    /** Whether the segment should be rolled: one more entry would pass the maximum size of the file. */
     public boolean isFull() {
         return count >= entriesMax - 1;
     }
 
-    /**
-     * The number of entries.
-     *
-     * @return a count
-     */
     public int entryCount() {
         // Acquire: pairs with the release in finish, so that the entries below the count are seen.
         return (int) COUNT.getAcquire(this);
     }
 
     /**
-     * The greatest timestamp of all batches so far, whether it has an entry or not.
+     * Returns the largest timestamp of all batches so far, whether it has an entry or not.
      *
-     * @return milliseconds since the epoch of Unix, -1 when no batch has a timestamp
+     * @return milliseconds since the Unix epoch, -1 when no batch has a timestamp
      */
     public long maxTimestamp() {
         // Acquire: pairs with the release in add.
         return (long) MAX_TIMESTAMP.getAcquire(this);
     }
 
-    /**
-     * The end of what is surely older than a timestamp: no batch up to this offset has a timestamp at or above it.
-     *
-     * @param timestamp to look for
-     * @return offset minus base offset, {@link #NO_ENTRY} when no entry is older
-     */
+    /** Returns a relative offset up to which all batches are older than the timestamp, or {@link #NO_ENTRY}. */
     public long floorBelow(long timestamp) {
         final int n = entryCount();
         int low = 0;
@@ -137,13 +112,6 @@ public final class TimeIndex {
         return high < 0 ? NO_ENTRY : entries.get(high * SLOTS + 1);
     }
 
-    /**
-     * Puts entries into a buffer as they stand in a file.
-     *
-     * @param from number of the first entry
-     * @param into takes as many as there is room for
-     * @return number of the entry after them
-     */
     public int encode(int from, ByteBuffer into) {
         final int n = entryCount();
         int at = from;
@@ -154,20 +122,10 @@ public final class TimeIndex {
         return at;
     }
 
-    /**
-     * What the entries take.
-     *
-     * @return bytes of memory
-     */
     long memoryBytes() {
         return (long) entryCount() * SLOTS * Long.BYTES;
     }
 
-    /**
-     * The entries, to be given back to their memory.
-     *
-     * @return what the index holds
-     */
     IndexEntries entries() {
         return entries;
     }
@@ -175,10 +133,6 @@ public final class TimeIndex {
     /**
      * Reads the bytes of a file that a {@link SegmentSummary} vouches for.
      *
-     * @param bytes of the file
-     * @param maxTimestamp greatest timestamp of the segment
-     * @param bytesMax greatest size of an index file
-     * @param memory for the entries
      * @return the index; null when length or order are impossible
      */
     public static @Nullable TimeIndex decode(ByteBuffer bytes, long maxTimestamp, int bytesMax, IndexMemory memory) {
@@ -200,7 +154,7 @@ public final class TimeIndex {
         if (maxTimestamp < index.maxTimestamp) {
             return null;
         }
-        // Only a segment with offsets too far from its base has a greatest timestamp without an entry.
+        // Only a segment with offsets too far from its base has a largest timestamp without an entry.
         index.add(maxTimestamp, Long.MAX_VALUE);
         return index;
     }

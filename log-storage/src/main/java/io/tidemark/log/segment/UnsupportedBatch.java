@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A batch that failed validation although its checksum matches, so it is not a torn write.
  *
  * @param path the segment file
- * @param position where the batch starts
+ * @param position the position where the batch starts
  * @param problem the rejected field and its value
  * @param isChecksummed whether the checksum covers that field, which rules out corruption
  */

@@ -1,6 +1,8 @@
 /**
- * The files of a log: segments, their mappings, offset indexes and the preallocation ahead of the writer. Start at
- * {@code Segment}. A segment is stored into by the log's owner thread only and read by any thread.
+ * Segments, with their mappings, indexes and preallocation. Start at {@code Segment}. Only the log's owner thread
+ * writes; any thread may read.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.log.segment;

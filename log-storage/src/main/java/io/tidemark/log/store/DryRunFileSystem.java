@@ -10,18 +10,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/**
- * A file system that reads what is there and takes every change for done without doing it, but for the lock. A recovery
- * on it says what a recovery would do. Any thread.
- */
+/** Reads the real file system and discards all changes except locking, to preview a recovery. Thread-safe. */
 public final class DryRunFileSystem implements FileSystem {
     private final FileSystem real;
 
-    /**
-     * A file system that changes nothing.
-     *
-     * @param real that is read
-     */
     public DryRunFileSystem(FileSystem real) {
         this.real = real;
     }
@@ -60,12 +52,12 @@ public final class DryRunFileSystem implements FileSystem {
 
     @Override
     public void createDirectories(Path directory) {
-        // Taken for done.
+        // Discarded in a dry run.
     }
 
     @Override
     public void rename(Path from, Path to) {
-        // Taken for done.
+        // Discarded in a dry run.
     }
 
     @Override
@@ -75,7 +67,7 @@ public final class DryRunFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) {
-        // Taken for done.
+        // Discarded in a dry run.
     }
 
     @Override
@@ -138,12 +130,12 @@ public final class DryRunFileSystem implements FileSystem {
 
         @Override
         public void truncate(long size) {
-            // Taken for done.
+            // Discarded in a dry run.
         }
 
         @Override
         public void force() {
-            // Taken for done.
+            // Discarded in a dry run.
         }
 
         @Override
@@ -176,17 +168,17 @@ public final class DryRunFileSystem implements FileSystem {
 
         @Override
         public void truncate(long size) {
-            // Taken for done.
+            // Discarded in a dry run.
         }
 
         @Override
         public void force() {
-            // Taken for done.
+            // Discarded in a dry run.
         }
 
         @Override
         public MappedFile map(int size, boolean writable) throws IOException {
-            throw new IOException("a file that a dry run did not make cannot be mapped");
+            throw new IOException("cannot map a file that exists only in a dry run");
         }
 
         @Override

@@ -26,7 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The folders of logs in a data folder: their names and the topic ids in them. Any thread; has no state. */
+/** Names, creates, renames and deletes the log directories of a data directory. Stateless. */
 public final class LogDirectories {
     private static final int NAME_LENGTH_MAX = 255;
     private static final Pattern MOVED = Pattern.compile("(.+)\\.[0-9a-f]{32}(?:-[a-z]+)+");
@@ -34,33 +34,16 @@ public final class LogDirectories {
     private final FileSystem fileSystem;
     private final Path directory;
 
-    /**
-     * The folders in a data folder.
-     *
-     * @param fileSystem that holds it
-     * @param directory the data folder
-     */
     public LogDirectories(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
         this.directory = directory;
     }
 
-    /**
-     * The folder of a log.
-     *
-     * @param partition names the log
-     * @return a path
-     */
     public Path directoryOf(TopicPartition partition) {
         return directory.resolve(partition.toString());
     }
 
-    /**
-     * The log that a folder's name states.
-     *
-     * @param name of a folder
-     * @return null when the name is not one of a log's folder
-     */
+    /** Returns null if the name is not that of a log directory. */
     static @Nullable TopicPartition parse(String name) {
         final int hyphen = name.lastIndexOf('-');
         final String digits = name.substring(hyphen + 1);
@@ -84,12 +67,6 @@ public final class LogDirectories {
                 : null;
     }
 
-    /**
-     * The logs whose folders are there.
-     *
-     * @return names, sorted
-     * @throws IOException when the data folder cannot be listed
-     */
     public List<TopicPartition> existing() throws IOException {
         final List<TopicPartition> partitions = new ArrayList<>();
         for (final Path path : fileSystem.list(directory)) {
@@ -102,24 +79,11 @@ public final class LogDirectories {
         return partitions;
     }
 
-    /**
-     * The topic id that a log's folder states.
-     *
-     * @param partition names the log
-     * @return empty when there is no such folder, or it states none
-     * @throws IOException when it cannot be read
-     */
     public Optional<UUID> topicIdOf(TopicPartition partition) throws IOException {
         return topicIdIn(directoryOf(partition));
     }
 
-    /**
-     * Whether a log's folder once stated a topic id, which a failure of power took.
-     *
-     * @param partition names the log
-     * @return false for somebody else's folder, too
-     * @throws IOException when it cannot be read
-     */
+    /** Whether a power failure lost the topic id of a log created here. */
     boolean hasLostTopicId(TopicPartition partition) throws IOException {
         final String text = SmallFile.read(fileSystem, directoryOf(partition).resolve(PartitionMetadata.FILE_NAME));
         return text != null
@@ -127,73 +91,49 @@ public final class LogDirectories {
                 && PartitionMetadata.laterVersion(text).isEmpty();
     }
 
-    /**
-     * Whether the folder of a log is there.
-     *
-     * @param partition names the log
-     * @param topicId of its topic
-     * @return false when it is missing or belongs to another topic
-     * @throws IOException when it cannot be read
-     */
+    /** Whether the log directory exists and has this topic id. */
     public boolean isPresent(TopicPartition partition, UUID topicId) throws IOException {
         return fileSystem.isDirectory(directoryOf(partition))
                 && topicIdOf(partition).equals(Optional.of(topicId));
     }
 
     /**
-     * Makes the folder of a log that is not present, after moving aside one of another topic; one in which nothing was
-     * ever stored goes. It is not forced here: the first flush does that, so that many can be made in little time.
-     *
-     * @param partition names the log
-     * @param topicId of its topic
-     * @throws IOException when the disk fails
+     * Creates a log directory, first quarantining one of another topic or deleting an unfinished one. The fsync is
+     * deferred to the first flush, so that creating many logs is fast.
      */
     void make(TopicPartition partition, UUID topicId) throws IOException {
-        final Path folder = directoryOf(partition);
-        requireOwnName(folder);
-        if (!deleteUnfinished(partition) && fileSystem.isDirectory(folder)) {
+        final Path logDir = directoryOf(partition);
+        requireOwnName(logDir);
+        if (!deleteUnfinished(partition) && fileSystem.isDirectory(logDir)) {
             moveAside(partition, LogRemoval.STRAY);
         }
-        fileSystem.createDirectories(folder);
-        try (FileHandle file = fileSystem.open(folder.resolve(PartitionMetadata.FILE_NAME), OpenMode.CREATE)) {
+        fileSystem.createDirectories(logDir);
+        try (FileHandle file = fileSystem.open(logDir.resolve(PartitionMetadata.FILE_NAME), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(PartitionMetadata.encode(topicId).getBytes(StandardCharsets.UTF_8)), 0);
         }
     }
 
-    /** Some file systems show the folder of another log under a name that differs in the case of its letters. */
-    private void requireOwnName(Path folder) throws IOException {
-        if (fileSystem.isDirectory(folder) && !fileSystem.list(directory).contains(folder)) {
-            throw new StorageException("file system does not tell the log from another one whose name differs in case:"
-                    + " folder=" + folder + "; choose another name for the topic");
+    /** Detects name collisions on case-insensitive file systems. */
+    private void requireOwnName(Path logDir) throws IOException {
+        if (fileSystem.isDirectory(logDir) && !fileSystem.list(directory).contains(logDir)) {
+            throw new StorageException("log name collides with another log that differs in case only:" + " directory="
+                    + logDir + "; choose another name for the topic");
         }
     }
 
-    /**
-     * Deletes the folder of a log that was never finished.
-     *
-     * @param partition names the log
-     * @return false when there is none, or it is the folder of a log
-     * @throws IOException when it cannot be read or deleted
-     */
+    /** Deletes the directory if its creation was interrupted, and returns whether it did. */
     boolean deleteUnfinished(TopicPartition partition) throws IOException {
-        final Path folder = directoryOf(partition);
-        if (!fileSystem.isDirectory(folder) || !UnfinishedDirectory.is(fileSystem, folder)) {
+        final Path logDir = directoryOf(partition);
+        if (!fileSystem.isDirectory(logDir) || !UnfinishedDirectory.is(fileSystem, logDir)) {
             return false;
         }
-        // Not forced: if it comes back, it is as unfinished as before.
-        deleteTree(folder);
+        // No fsync needed: if it reappears, it is still unfinished.
+        deleteTree(logDir);
         return true;
     }
 
-    /**
-     * Gives the folder of a log a name that is no log's, durably.
-     *
-     * @param partition names the log
-     * @param ending of the new name
-     * @return the new path
-     * @throws IOException when it may come back under its name
-     */
+    /** Durably renames a log directory so that it is no longer loaded. */
     Path moveAside(TopicPartition partition, String ending) throws IOException {
         final String suffix = "." + fileSystem.newId().toString().replace("-", "") + ending;
         final String name = partition.toString();
@@ -201,36 +141,21 @@ public final class LogDirectories {
         return move(directoryOf(partition), kept + suffix);
     }
 
-    /**
-     * Gives a folder that was moved aside another ending, durably.
-     *
-     * @param folder its path
-     * @param ending that it has
-     * @param newEnding that it gets; not longer by more than a letter
-     * @return the new path
-     * @throws IOException when it cannot be renamed
-     */
-    Path markDeleted(Path folder, String ending, String newEnding) throws IOException {
-        final String name = folder.getFileName().toString();
+    /** Durably replaces a directory's suffix with one that is at most one character longer. */
+    Path markDeleted(Path logDir, String ending, String newEnding) throws IOException {
+        final String name = logDir.getFileName().toString();
         final int cut = Math.min(name.length() - ending.length(), NAME_LENGTH_MAX - newEnding.length());
         final String kept = name.substring(name.length() - ending.length() - cut, name.length() - ending.length());
-        return move(folder, kept + newEnding);
+        return move(logDir, kept + newEnding);
     }
 
-    private Path move(Path folder, String name) throws IOException {
+    private Path move(Path logDir, String name) throws IOException {
         final Path target = directory.resolve(name);
-        fileSystem.rename(folder, target);
+        fileSystem.rename(logDir, target);
         fileSystem.syncDirectory(directory);
         return target;
     }
 
-    /**
-     * The folders that were moved aside.
-     *
-     * @param ending of their names
-     * @return their paths
-     * @throws IOException when the data folder cannot be listed
-     */
     List<Path> withEnding(String ending) throws IOException {
         final Pattern name = Pattern.compile(".+\\.[0-9a-f]{32}" + ending);
         final List<Path> found = new ArrayList<>();
@@ -242,12 +167,7 @@ public final class LogDirectories {
         return found;
     }
 
-    /**
-     * The logs whose folders were moved aside and are still there.
-     *
-     * @return their names; one that was too long for its new ending is cut
-     * @throws IOException when the data folder cannot be listed
-     */
+    /** Returns the names of renamed logs. Names that were too long for the suffix are shortened. */
     Set<String> movedAside() throws IOException {
         final Set<String> names = new HashSet<>();
         for (final Path path : fileSystem.list(directory)) {
@@ -259,63 +179,45 @@ public final class LogDirectories {
         return names;
     }
 
-    /**
-     * How far the log in a folder reaches, as far as that shows without reading it.
-     *
-     * @param folder its path
-     * @return a text that is greater for a log that reaches further; empty when there is no segment
-     * @throws IOException when the folder cannot be listed
-     */
-    String reachOf(Path folder) throws IOException {
+    /** Returns a sort key for how far a log extends, without reading it; empty if it has no segment. */
+    String reachOf(Path logDir) throws IOException {
         String last = "";
-        for (final Path path : fileSystem.list(folder)) {
+        for (final Path path : fileSystem.list(logDir)) {
             final String name = path.getFileName().toString();
             if (name.endsWith(SegmentFileName.LOG) && name.compareTo(last) > 0) {
                 last = name;
             }
         }
-        return last.isEmpty() ? "" : last + String.format(" %019d", fileSystem.sizeOf(folder.resolve(last)));
+        return last.isEmpty() ? "" : last + String.format(" %019d", fileSystem.sizeOf(logDir.resolve(last)));
     }
 
-    /**
-     * The topic id that a folder states.
-     *
-     * @param folder its path
-     * @return empty when it states none
-     * @throws IOException when it cannot be read
-     */
-    Optional<UUID> topicIdIn(Path folder) throws IOException {
-        return PartitionMetadata.parse(SmallFile.read(fileSystem, folder.resolve(PartitionMetadata.FILE_NAME)));
+    Optional<UUID> topicIdIn(Path logDir) throws IOException {
+        return PartitionMetadata.parse(SmallFile.read(fileSystem, logDir.resolve(PartitionMetadata.FILE_NAME)));
     }
 
-    /**
-     * Deletes a directory and its contents, if it exists. Symbolic links are removed, never followed.
-     *
-     * @param folder to delete
-     * @throws IOException when something cannot be deleted
-     */
-    public void deleteTree(Path folder) throws IOException {
-        if (fileSystem.isSymbolicLink(folder)) {
-            fileSystem.delete(folder);
+    /** Deletes a directory and its contents, if it exists. Symbolic links are removed, never followed. */
+    public void deleteTree(Path logDir) throws IOException {
+        if (fileSystem.isSymbolicLink(logDir)) {
+            fileSystem.delete(logDir);
             return;
         }
-        if (!fileSystem.isDirectory(folder)) {
+        if (!fileSystem.isDirectory(logDir)) {
             return;
         }
-        for (final Path path : fileSystem.list(folder)) {
+        for (final Path path : fileSystem.list(logDir)) {
             if (fileSystem.isDirectory(path)) {
                 deleteTree(path);
             } else {
                 fileSystem.delete(path);
             }
         }
-        fileSystem.delete(folder);
+        fileSystem.delete(logDir);
     }
 
     /** Wraps an I/O error in the data directory; a full disk becomes a {@link DiskFullException}. */
     public static StorageException failed(String what, Path directory, IOException cause) {
         return cause instanceof NoSpaceException
-                ? new DiskFullException(what + ": folder=" + directory + "; free some space and try again", cause)
-                : new StorageException(what + ": folder=" + directory + "; check the disk", cause);
+                ? new DiskFullException(what + ": directory=" + directory + "; free some space and try again", cause)
+                : new StorageException(what + ": directory=" + directory + "; check the disk", cause);
     }
 }

@@ -20,36 +20,27 @@ import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.util.UUID;
 
-/** Makes or recovers logs of a store. Any thread; one at a time for each log. */
+/** Creates or recovers the logs of a store. Different logs may be loaded concurrently. */
 public final class LogLoader {
     private final FileSystem fileSystem;
     private final LogDirectories directories;
-    private final StoreMetadata ledger;
+    private final StoreMetadata storeMetadata;
     private final MappingCache cache;
     private final StoreContext host;
     private final DirectoryLayout layout;
 
-    /**
-     * What opens the logs of a store.
-     *
-     * @param fileSystem that holds them
-     * @param directories of the logs
-     * @param ledger of the store
-     * @param cache that bounds the mappings
-     * @param host what the store has for its logs
-     */
     public LogLoader(
             FileSystem fileSystem,
             LogDirectories directories,
-            StoreMetadata ledger,
+            StoreMetadata storeMetadata,
             MappingCache cache,
             StoreContext host) {
         this.fileSystem = fileSystem;
         this.directories = directories;
-        this.ledger = ledger;
+        this.storeMetadata = storeMetadata;
         this.cache = cache;
         this.host = host;
-        this.layout = new DirectoryLayout(fileSystem, ledger.state().equals(StoreState.NEW));
+        this.layout = new DirectoryLayout(fileSystem, storeMetadata.state().equals(StoreState.NEW));
     }
 
     public UUID assignTopicId(TopicPartition partition, UUID topicId) throws IOException {
@@ -57,74 +48,65 @@ public final class LogLoader {
         return topicId;
     }
 
-    /**
-     * Opens a log, or makes it.
-     *
-     * @param partition names the log
-     * @param topicId of its topic
-     * @param config settings
-     * @param use how it will be used
-     * @return the log
-     * @throws IOException when the disk fails
-     */
     public Log open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use) throws IOException {
         layout.requireSupported(directories.directoryOf(partition));
-        ledger.beginRun();
+        storeMetadata.beginRun();
         final boolean isNew = !directories.isPresent(partition, topicId);
         if (isNew) {
-            // Before the folder is made: what was noted for another log of this name must not count for this one.
-            ledger.forget(partition);
-            ledger.offsets().beginAgain(partition);
+            // First discard the checkpoints of any earlier log with this name.
+            storeMetadata.forget(partition);
+            storeMetadata.offsets().beginAgain(partition);
             directories.make(partition, topicId);
         }
-        final SegmentDirectory folder = new SegmentDirectory(
+        final SegmentDirectory logDir = new SegmentDirectory(
                 fileSystem,
                 directories.directoryOf(partition),
                 cache,
                 config.indexBytes(),
                 config.indexIntervalBytes());
-        final LastStop lastStop = isNew ? LastStop.PROCESS_ENDED : ledger.lastStopOf(partition, folder.directory());
-        final long recoveryPoint = isNew ? 0 : ledger.offsets().recoveryPoint(partition);
-        final long logStart = ledger.offsets().logStart(partition);
-        final boolean isImported = !isNew && layout.isImported(folder.directory());
+        final LastStop lastStop =
+                isNew ? LastStop.PROCESS_ENDED : storeMetadata.lastStopOf(partition, logDir.directory());
+        final long recoveryPoint = isNew ? 0 : storeMetadata.offsets().recoveryPoint(partition);
+        final long logStart = storeMetadata.offsets().logStart(partition);
+        final boolean isImported = !isNew && layout.isImported(logDir.directory());
         final RecoveredLog recovered = recover(
                 partition,
-                folder,
-                new LogRecovery(folder, host.dying(), lastStop, recoveryPoint, isImported),
+                logDir,
+                new LogRecovery(logDir, host.cleanup(), lastStop, recoveryPoint, isImported),
                 logStart);
         boolean isOpen = false;
         try {
             if (recovered.report().lostOffsets() > 0) {
-                // Before the recovery point is lowered, by which the next start would know.
-                ledger.noteMissing();
+                // Record the loss first, because lowering the recovery point erases the evidence.
+                storeMetadata.recordMissing();
             }
-            ledger.markRecovered(folder.directory(), lastStop);
-            if (FailureMarker.exists(folder)) {
+            storeMetadata.markRecovered(logDir.directory(), lastStop);
+            if (FailureMarker.exists(logDir)) {
                 SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
-                FailureMarker.remove(folder);
+                FailureMarker.remove(logDir);
             }
-            final LogState state = new LogState(partition, config, folder, host, recovered, use.retentionLimit());
+            final LogState state = new LogState(partition, config, logDir, host, recovered, use.retentionLimit());
             if (isNew) {
                 state.directorySync().created();
             } else if (lastStop != LastStop.CLEAN) {
                 state.directorySync().doubted();
-                // Now, since it takes space, which the disk may not have any more when something is to be forced.
+                // Sync now, because it needs disk space that may be gone by the first flush.
                 state.directorySync().sync();
             }
             final Log log = Internals.get().newLog(state, recovered.report(), use.isShared());
             if (logStart > log.logEndOffset()) {
-                // Everything in it was deleted, and the offsets up to there were given away (ST-05).
+                // All records were deleted, and their offsets must not be reused (ST-05).
                 log.truncateFullyAndStartAt(logStart);
                 log.releaseOwnership();
             }
-            // What lay behind the end is lost. That it was forced or committed says nothing of what comes in its place.
-            ledger.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
-            ledger.offsets().lowerHighWatermark(partition, log.logEndOffset());
+            // Checkpoints beyond the end describe lost records, not the ones that will replace them.
+            storeMetadata.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
+            storeMetadata.offsets().lowerHighWatermark(partition, log.logEndOffset());
             if (isImported) {
                 // The usual recovery rules apply from now on, so the recovery point must lie above any gaps.
                 log.flush();
-                ledger.offsets().writeRecoveryPoint(partition, log.logEndOffset());
-                layout.finishImport(folder.directory(), topicId);
+                storeMetadata.offsets().writeRecoveryPoint(partition, log.logEndOffset());
+                layout.finishImport(logDir.directory(), topicId);
             }
             isOpen = true;
             return log;
@@ -135,20 +117,20 @@ public final class LogLoader {
         }
     }
 
-    private RecoveredLog recover(TopicPartition partition, SegmentDirectory folder, LogRecovery recovery, long logStart)
+    private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogRecovery recovery, long logStart)
             throws IOException {
-        final long missing = MissingMarker.sizeBytes(fileSystem, folder.directory());
+        final long missing = MissingMarker.sizeBytes(fileSystem, logDir.directory());
         try {
             final RecoveredLog recovered =
-                    recovery.open(logStart, missing > 0 ? missing : ledger.closedSizeBytes(partition));
+                    recovery.open(logStart, missing > 0 ? missing : storeMetadata.closedSizeBytes(partition));
             if (missing > 0) {
-                MissingMarker.remove(fileSystem, folder.directory());
+                MissingMarker.remove(fileSystem, logDir.directory());
             }
             return recovered;
         } catch (final CorruptLogException e) {
-            if (MissingMarker.sizeBytes(fileSystem, folder.directory()) > 0) {
-                // From now on the mark counts, also for somebody who deletes it.
-                ledger.forgetClosedSize(partition);
+            if (MissingMarker.sizeBytes(fileSystem, logDir.directory()) > 0) {
+                // From here on only the marker counts, so an operator can delete it to accept the loss.
+                storeMetadata.forgetClosedSize(partition);
             }
             throw e;
         }

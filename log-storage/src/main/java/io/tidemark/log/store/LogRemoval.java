@@ -20,31 +20,29 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes whole logs away, in steps of which each may be the last one before a crash: the log is closed without making
- * anything durable; its folder gets a name that no start takes for a log, durably; then, one cycle of maintenance or
- * one start later, the folder goes file by file, when no lease holds a mapping of it any more. A folder that cannot be
- * deleted is tried again after a while. Any thread.
+ * Removes logs in crash-safe steps: close without flushing, durably rename the directory, then delete its files in a
+ * later maintenance cycle or run, once no lease remains. Failed deletions are retried. Thread-safe.
  */
 public final class LogRemoval {
-    /** Ending of folders that are to be deleted. */
+    /** Ending of directories that are to be deleted. */
     public static final String DELETED = "-delete";
-    /** Ending of folders that somebody is to look at. */
+    /** Suffix of quarantined directories. */
     public static final String STRAY = "-stray";
-    /** Ending of folders of damaged logs that were fetched again. */
+    /** Ending of directories of corrupt logs that were fetched again. */
     public static final String REPLACED = "-damaged-stray";
-    /** Folders deleted in one cycle, so that the extents of other logs do not wait for long. */
-    static final int FOLDERS_PER_CYCLE_MAX = 8;
+    /** Directories deleted in one cycle, so that the extents of other logs do not wait for long. */
+    static final int DIRECTORIES_PER_CYCLE_MAX = 8;
 
-    /** Time between two attempts to delete a folder. */
+    /** Time between two attempts to delete a directory. */
     public static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final LogDirectories directories;
-    private final StoreMetadata ledger;
-    private final DeferredFileCleanup dying;
+    private final StoreMetadata storeMetadata;
+    private final DeferredFileCleanup cleanup;
     private final NanoClock clock;
     private final Map<Path, Waiting> pending = new HashMap<>();
 
-    /** A folder that waits for its last lease, or for the next attempt. */
+    /** A directory that waits for its last lease, or for the next attempt. */
     private static final class Waiting {
         private final List<MappedFile> mappings;
         private long notBeforeNs;
@@ -60,40 +58,31 @@ public final class LogRemoval {
         }
     }
 
-    /**
-     * The removal of logs from a store.
-     *
-     * @param directories of the logs
-     * @param ledger of the store
-     * @param dying files that wait for their last lease
-     * @param clock measures the time between attempts
-     */
-    public LogRemoval(LogDirectories directories, StoreMetadata ledger, DeferredFileCleanup dying, NanoClock clock) {
+    public LogRemoval(
+            LogDirectories directories, StoreMetadata storeMetadata, DeferredFileCleanup cleanup, NanoClock clock) {
         this.directories = directories;
-        this.ledger = ledger;
-        this.dying = dying;
+        this.storeMetadata = storeMetadata;
+        this.cleanup = cleanup;
         this.clock = clock;
     }
 
     /**
-     * Finds what an earlier run left to be deleted, deletes folders of logs that a crash kept from being made, moves
-     * those out of the way that no longer say whose they are, and forgets what was noted about logs that are gone.
-     *
-     * @throws IOException when the data folder cannot be listed
+     * Cleans up at startup: resumes deletions, deletes unfinished logs, quarantines logs that lost their topic id, and
+     * drops the checkpoints of missing logs.
      */
-    public synchronized void findLeft() throws IOException {
-        if (!ledger.wasCleanlyStopped()) {
-            if (ledger.hasOrphanedLog()) {
-                ledger.beginRun();
+    public synchronized void cleanUpAtStartup() throws IOException {
+        if (!storeMetadata.wasCleanlyStopped()) {
+            if (storeMetadata.hasOrphanedLog()) {
+                storeMetadata.beginRun();
             }
             for (final TopicPartition partition : directories.existing()) {
-                // Nobody can open a folder without a topic, and nobody else would ask for it.
+                // A log without a topic id cannot be opened, so it must be handled here.
                 if (!directories.deleteUnfinished(partition) && directories.hasLostTopicId(partition)) {
                     directories.moveAside(partition, STRAY);
                 }
             }
         }
-        ledger.offsets().forgetAllBut(directories.existing());
+        storeMetadata.offsets().forgetAllBut(directories.existing());
         for (final Path directory : directories.withEnding(DELETED)) {
             wait(directory, List.of());
         }
@@ -104,35 +93,30 @@ public final class LogRemoval {
     }
 
     /**
-     * Takes a log out of the data folder.
+     * Takes a log out of the data directory.
      *
-     * @param partition names the log
-     * @param topicId of its topic
-     * @param open the log if it is open
-     * @param suffix ending of its folder from now on
      * @return false when there is no such log of this topic
-     * @throws IOException when it may come back
      */
-    public synchronized boolean takeAway(TopicPartition partition, UUID topicId, @Nullable Log open, String suffix)
+    public synchronized boolean remove(TopicPartition partition, UUID topicId, @Nullable Log open, String suffix)
             throws IOException {
         final boolean isPresent = directories.isPresent(partition, topicId);
         if (!isPresent && (open == null || directories.existing().contains(partition))) {
             return false;
         }
-        // Before anything is done: from the first step on the folder is no cleanly closed one.
-        ledger.beginRun();
+        // Remove the clean shutdown marker before the first change.
+        storeMetadata.beginRun();
         if (open != null) {
             if (suffix.equals(DELETED) || !isPresent) {
-                // If somebody else deleted the folder, what is open is all that is left of the log.
+                // Release the open log even if its directory was deleted externally.
                 Internals.get().abandon(open);
             } else {
                 open.close();
             }
         }
-        // What was to be cut or deleted goes with the folder: a new log may have files of the same names.
-        final List<MappedFile> leased = dying.takeBelow(directories.directoryOf(partition));
+        // Cancel pending file cleanup, because a new log may reuse the file names.
+        final List<MappedFile> leased = cleanup.takeBelow(directories.directoryOf(partition));
         final Path renamed = isPresent ? directories.moveAside(partition, suffix) : null;
-        ledger.forget(partition);
+        storeMetadata.forget(partition);
         if (renamed != null && suffix.equals(DELETED)) {
             wait(renamed, leased);
         } else if (renamed != null && suffix.equals(REPLACED)) {
@@ -142,15 +126,14 @@ public final class LogRemoval {
     }
 
     /**
-     * Has all but one of a log's damaged folders deleted, so that a disk that damages one after the other is not filled
-     * by them. One that was still being fetched when it was damaged reaches less far than the one before it, which is
-     * the better one to have if the other replicas are lost.
+     * Keeps only one corrupt copy of a log, so that repeated corruption cannot fill the disk. The copy that extends
+     * furthest is the most useful if the other replicas are lost, and need not be the newest.
      */
     private void keepOne(TopicPartition partition, UUID topicId, Path newest, List<MappedFile> leased) {
         try {
             Path kept = newest;
             for (final Path other : directories.withEnding(REPLACED)) {
-                // A name that was too long for its ending does not tell the partition: such folders are all kept.
+                // A shortened name does not identify the partition, so such directories are all kept.
                 if (!other.equals(newest)
                         && other.getFileName().toString().startsWith(partition + ".")
                         && directories.topicIdIn(other).equals(Optional.of(topicId))) {
@@ -163,17 +146,10 @@ public final class LogRemoval {
                 }
             }
         } catch (final IOException e) {
-            // They take space and do no other harm. The next one that is set aside tries again.
+            // Only space is wasted. The next quarantine retries.
         }
     }
 
-    /**
-     * Has folders deleted that were moved out of the way.
-     *
-     * @param topicIds topics whose folders are to go
-     * @return their number
-     * @throws IOException when they cannot be found or renamed
-     */
     public synchronized int deleteStrays(Set<UUID> topicIds) throws IOException {
         return deleteStrays(topicIds, STRAY) + deleteStrays(topicIds, REPLACED);
     }
@@ -190,11 +166,6 @@ public final class LogRemoval {
         return count;
     }
 
-    /**
-     * Deletes folders that nobody looks at.
-     *
-     * @return the number of folders deleted
-     */
     public synchronized int run() {
         if (pending.isEmpty()) {
             return 0;
@@ -203,7 +174,7 @@ public final class LogRemoval {
         int tried = 0;
         int deleted = 0;
         for (final Iterator<Map.Entry<Path, Waiting>> all = pending.entrySet().iterator();
-                all.hasNext() && tried < FOLDERS_PER_CYCLE_MAX; ) {
+                all.hasNext() && tried < DIRECTORIES_PER_CYCLE_MAX; ) {
             final Map.Entry<Path, Waiting> next = all.next();
             if (next.getValue().notBeforeNs - nowNs > 0 || !next.getValue().isFree()) {
                 continue;
@@ -225,18 +196,12 @@ public final class LogRemoval {
 
     private void forgetDurably() {
         try {
-            ledger.offsets().writeForgotten();
+            storeMetadata.offsets().writeForgotten();
         } catch (final IOException e) {
-            // A full disk must not keep its space. If the process is killed now, the next start takes the log for lost,
-            // and vouches for less than it could.
+            // Free the space anyway. After a crash here, the next start conservatively treats the log as lost.
         }
     }
 
-    /**
-     * The folders that still take space.
-     *
-     * @return their number
-     */
     public synchronized int pending() {
         return pending.size();
     }

@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 /**
  * How a log that is opened will be used.
  *
- * @param retentionLimit what lies at or above it may not be deleted; negative when nothing may
+ * @param retentionLimit records at or above this offset must not be deleted; negative when nothing may
  * @param isShared whether any thread may append
  */
 public record LogUse(LongSupplier retentionLimit, boolean isShared) {}

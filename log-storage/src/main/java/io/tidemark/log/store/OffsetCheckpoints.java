@@ -19,10 +19,8 @@ import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * The offsets that a data folder notes beside its logs: recovery points, high watermarks and log starts, each kind in
- * files of its own. Any thread: the monitor is held while a file is written, because each is replaced as a whole and a
- * second writer would bring back what the first one changed. What is lowered is lowered in the files first, so that
- * they never say more than what is known here.
+ * The recovery point, high watermark and log start checkpoints of a data directory. Thread-safe: files are replaced
+ * whole under the monitor, to avoid lost updates. An offset is lowered on disk before it is lowered in memory.
  */
 public final class OffsetCheckpoints {
     private final Path directory;
@@ -34,11 +32,11 @@ public final class OffsetCheckpoints {
     private final Map<TopicPartition, Long> recoveryPoints;
     private final Map<TopicPartition, Long> highWatermarks;
     private final Map<TopicPartition, Long> logStarts;
-    /** Logs that are gone, while the files may still have marks of them. */
+    /** Removed logs that may still have entries in the files. */
     private final Set<TopicPartition> forgotten = new HashSet<>();
 
     private final boolean areRecoveryPointsLost;
-    /** Whether the files say what is known here. */
+    /** Whether the files match the in-memory state. */
     private boolean arePointsWritten;
 
     private boolean areStartsWritten;
@@ -46,16 +44,6 @@ public final class OffsetCheckpoints {
     private long lastWriteNs;
     private long lastNamesNs;
 
-    /**
-     * Reads the files of a folder.
-     *
-     * @param fileSystem that holds it
-     * @param directory the folder
-     * @param state what was seen in the folder's life
-     * @param intervalNs least time between two writings of recovery points
-     * @param clock monotonic
-     * @throws IOException when a file cannot be read
-     */
     OffsetCheckpoints(FileSystem fileSystem, Path directory, StoreState state, long intervalNs, NanoClock clock)
             throws IOException {
         this.directory = directory;
@@ -79,49 +67,29 @@ public final class OffsetCheckpoints {
         this.lastNamesNs = lastWriteNs;
     }
 
-    /** Kafka's file alone proves nothing in a folder that Tidemark used before. */
+    /** Kafka's file alone verifies nothing in a directory that Tidemark used before. */
     private Map<TopicPartition, Long> readLogStarts(boolean wasOurs) throws IOException {
         final Map<TopicPartition, Long> sealed = logStartFiles.read();
         final Map<TopicPartition, Long> starts = sealed != null || wasOurs ? sealed : logStartFiles.readKafkas();
         return starts == null ? new HashMap<>() : starts;
     }
 
-    /**
-     * Whether there were recovery points, and no file says them any more: what was forced cannot be told from what was
-     * not.
-     *
-     * @return false also for a new folder
-     */
+    /** Whether the recovery point checkpoint was lost, so that flushed data cannot be identified. */
     boolean areRecoveryPointsLost() {
         return areRecoveryPointsLost;
     }
 
-    /**
-     * The logs that had records which were forced and not deleted.
-     *
-     * @return names
-     */
     synchronized List<TopicPartition> withRecords() {
         return recoveryPoints.keySet().stream()
                 .filter(partition -> recoveryPoint(partition) > logStart(partition))
                 .toList();
     }
 
-    /**
-     * The logs that were there when the recovery points were written, with or without records.
-     *
-     * @return names
-     */
     synchronized List<TopicPartition> noted() {
         return List.copyOf(recoveryPoints.keySet());
     }
 
-    /**
-     * Makes the files with a checksum say what was read from others, if they do not: before the state says that the
-     * folder is ours, since from then on they are believed.
-     *
-     * @throws IOException when it may not be durable
-     */
+    /** Updates the checksummed files. Must precede writing the store state, which makes them authoritative. */
     public synchronized void beginRun() throws IOException {
         writeWhatIsLate();
         isRunning = true;
@@ -136,12 +104,6 @@ public final class OffsetCheckpoints {
         }
     }
 
-    /**
-     * Writes what is known at the end of a run.
-     *
-     * @param existing partitions whose folders are there
-     * @throws IOException when it may not be durable
-     */
     synchronized void endRun(List<TopicPartition> existing) throws IOException {
         recoveryPoints.keySet().retainAll(new HashSet<>(existing));
         arePointsWritten = false;
@@ -149,38 +111,23 @@ public final class OffsetCheckpoints {
         writeWhatIsLate();
         if (!arePointsWritten || !areStartsWritten) {
             throw new IOException(
-                    "checkpoints for Kafka's tools cannot be written: folder=" + directory
+                    "checkpoints for Kafka's tools cannot be written: directory=" + directory
                             + "; the next start recovers all logs",
                     arePointsWritten ? logStartFiles.failure() : recoveryFiles.failure());
         }
     }
 
-    /**
-     * Notes the end of what a log has forced, and with it that there is such a log; the file says it later.
-     *
-     * @param log that was opened or closed
-     */
-    synchronized void noteRecoveryPoint(Log log) {
+    /** Records a log and its flushed offset in memory, for the next checkpoint. */
+    synchronized void updateRecoveryPoint(Log log) {
         arePointsWritten &= recoveryPoints.put(log.partition(), log.flushedOffset()) != null;
     }
 
-    /**
-     * End of what is durable.
-     *
-     * @param partition names the log
-     * @return an offset, 0 when nothing is known
-     */
+    /** Returns the recovery point, or 0 if unknown. */
     synchronized long recoveryPoint(TopicPartition partition) {
         return recoveryPoints.getOrDefault(partition, 0L);
     }
 
-    /**
-     * Lowers a recovery point durably, if it is above an offset.
-     *
-     * @param partition names the log
-     * @param offset greatest allowed
-     * @throws IOException when it may not be durable
-     */
+    /** Lowers a recovery point durably, if it is above an offset. */
     synchronized void lowerRecoveryPoint(TopicPartition partition, long offset) throws IOException {
         if (recoveryPoint(partition) > offset) {
             writeRecoveryPoint(partition, offset);
@@ -198,12 +145,8 @@ public final class OffsetCheckpoints {
     }
 
     /**
-     * Advances the recovery points, not more often than configured, and writes what found no space before. On a full
-     * disk the files stay as they are, which is not wrong.
-     *
-     * @param open the logs that are open; one that was closed before may be open again, and shorter
-     * @return 1 when a file was written, else 0
-     * @throws IOException when it may not be durable
+     * Writes recovery points at the configured interval and retries deferred writes. A full disk leaves the old, still
+     * valid files. Returns 1 if a file was written.
      */
     synchronized int writeRecoveryPoints(OpenLogs open) throws IOException {
         final long now = clock.nanoTime();
@@ -214,7 +157,7 @@ public final class OffsetCheckpoints {
         final List<Log> logs = open.all();
         for (int i = 0; i < logs.size(); i++) {
             final Log log = logs.get(i);
-            // Read under the monitor: a truncation lowers the flushed offset first and then comes here to lower ours.
+            // Read under the monitor: a truncation lowers the flushed offset first and then the recovery point.
             final long flushed = log.flushedOffset();
             final Long before = recoveryPoints.get(log.partition());
             if (before == null || before != flushed) {
@@ -223,7 +166,7 @@ public final class OffsetCheckpoints {
                 hasMoved = true;
             }
         }
-        // A write that only names new logs must not put off the one that says how much of them was forced.
+        // A write that only adds logs must not delay the one that advances their recovery points.
         final boolean isDue = hasMoved || now - lastNamesNs >= intervalNs;
         if (!isRunning || !isDue || (arePointsWritten && areStartsWritten)) {
             return 0;
@@ -238,36 +181,19 @@ public final class OffsetCheckpoints {
         }
     }
 
-    /**
-     * Where a log was told to begin.
-     *
-     * @param partition names the log
-     * @return an offset, 0 when nothing is noted
-     */
+    /** Returns the checkpointed log start, or 0 if unknown. */
     synchronized long logStart(TopicPartition partition) {
         return logStarts.getOrDefault(partition, 0L);
     }
 
-    /**
-     * Lowers a noted log start durably because its log is truncated.
-     *
-     * @param partition names the log
-     * @param endOffset new end of the log; nothing happens unless the noted start is above it
-     * @param startOffset new start
-     * @throws IOException when it may not be durable
-     */
+    /** Lowers a recorded log start durably because its log is truncated. */
     synchronized void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException {
         if (logStart(partition) > endOffset) {
             writeLogStarts(Map.of(partition, startOffset));
         }
     }
 
-    /**
-     * Raises log starts durably.
-     *
-     * @param changes new starts; those of logs that were truncated meanwhile are left out
-     * @throws IOException when they may not be durable
-     */
+    /** Raises log starts durably. */
     synchronized void raiseLogStarts(List<LogStartChange> changes) throws IOException {
         final Map<TopicPartition, Long> raised = raisedBy(changes);
         if (!raised.isEmpty()) {
@@ -275,11 +201,7 @@ public final class OffsetCheckpoints {
         }
     }
 
-    /**
-     * Raises log starts that the segments will tell too; the files say them when there is space again.
-     *
-     * @param changes new starts; those of logs that were truncated meanwhile are left out
-     */
+    /** Raises log starts at segment boundaries in memory. They are written when there is space. */
     synchronized void raiseLogStartsLater(List<LogStartChange> changes) {
         logStarts.putAll(raisedBy(changes));
         areStartsWritten = false;
@@ -288,7 +210,7 @@ public final class OffsetCheckpoints {
     private Map<TopicPartition, Long> raisedBy(List<LogStartChange> changes) {
         final Map<TopicPartition, Long> raised = new HashMap<>();
         for (final LogStartChange change : changes) {
-            // Looked at under the monitor: a truncation counts itself first and then comes here to lower the start.
+            // Checked under the monitor: a truncation increments its count before lowering the start.
             final TopicPartition partition = change.log().partition();
             if (change.isCurrent() && change.startOffset() > logStart(partition)) {
                 raised.put(partition, change.startOffset());
@@ -306,12 +228,7 @@ public final class OffsetCheckpoints {
         logStarts.putAll(next);
     }
 
-    /**
-     * Forgets what was noted about a log that is gone. What the files say about it is harmless until a log of the same
-     * name is made, or the last trace of its folder goes: see {@link #writeForgotten()}.
-     *
-     * @param partition names the log
-     */
+    /** Drops a log's entries in memory only; see {@link #writeForgotten()}. */
     synchronized void forget(TopicPartition partition) {
         boolean isNoted = recoveryPoints.remove(partition) != null;
         arePointsWritten &= !isNoted;
@@ -322,11 +239,6 @@ public final class OffsetCheckpoints {
         }
     }
 
-    /**
-     * Forgets logs that are gone.
-     *
-     * @param existing logs that are not
-     */
     synchronized void forgetAllBut(List<TopicPartition> existing) {
         final Set<TopicPartition> gone = new HashSet<>(recoveryPoints.keySet());
         gone.addAll(highWatermarks.keySet());
@@ -335,13 +247,7 @@ public final class OffsetCheckpoints {
         gone.forEach(this::forget);
     }
 
-    /**
-     * Forgets durably what was noted about an earlier log of the name, before a new one is made: its marks would be
-     * taken for the new one's. One writing does it for all logs that were forgotten since the last one.
-     *
-     * @param partition names the log
-     * @throws IOException when it may not be durable
-     */
+    /** Durably drops the entries of removed logs before a new log reuses a name. */
     synchronized void beginAgain(TopicPartition partition) throws IOException {
         forget(partition);
         if (forgotten.contains(partition)) {
@@ -350,10 +256,8 @@ public final class OffsetCheckpoints {
     }
 
     /**
-     * Has the files say nothing any more of logs that are gone. To be called before the last trace of a folder goes: a
-     * start that finds a recovery point without a folder takes it that somebody else has deleted the log.
-     *
-     * @throws IOException when it may not be durable
+     * Durably drops the entries of removed logs. Call before deleting a renamed directory, because startup treats a
+     * recovery point without a directory as data loss.
      */
     synchronized void writeForgotten() throws IOException {
         if (!forgotten.isEmpty()) {
@@ -365,22 +269,15 @@ public final class OffsetCheckpoints {
     }
 
     /**
-     * The high watermark that was checkpointed last.
+     * Returns the high watermark that was checkpointed last.
      *
-     * @param partition names the log
      * @return an offset, 0 when there is none
      */
     public synchronized long highWatermark(TopicPartition partition) {
         return highWatermarks.getOrDefault(partition, 0L);
     }
 
-    /**
-     * Lowers the note of a high watermark durably, if it is above an offset.
-     *
-     * @param partition names the log
-     * @param offset greatest allowed
-     * @throws IOException when it may not be durable
-     */
+    /** Lowers the checkpoint of a high watermark durably, if it is above an offset. */
     synchronized void lowerHighWatermark(TopicPartition partition, long offset) throws IOException {
         if (highWatermark(partition) > offset) {
             final Map<TopicPartition, Long> next = new HashMap<>(highWatermarks);
@@ -391,12 +288,8 @@ public final class OffsetCheckpoints {
     }
 
     /**
-     * Replaces high watermarks durably and keeps the others.
-     *
-     * @param known gives offsets by partition; asked under the monitor, so that one that was lowered for a truncation
-     *     is not raised again
-     * @param existing partitions whose folders are there; entries of others go
-     * @throws IOException when they may not be durable
+     * Durably updates high watermarks and drops those of missing logs. The supplier is called under the monitor, so
+     * that a value lowered for a truncation is not restored.
      */
     public synchronized void writeHighWatermarks(
             Supplier<Map<TopicPartition, Long>> known, List<TopicPartition> existing) throws IOException {
@@ -413,10 +306,10 @@ public final class OffsetCheckpoints {
         try {
             highWatermarkFile.write(next);
         } catch (final NoSpaceException e) {
-            // The file is the old one as a whole.
+            // The old file is intact.
             throw e;
         } catch (final IOException e) {
-            // It may be the new one: whoever truncates a log has to lower what that says.
+            // The new file may be in place, so a later truncation must lower its values too.
             next.forEach((partition, offset) -> highWatermarks.merge(partition, offset, Math::max));
             throw e;
         }

@@ -11,9 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Bounds how many logs of a store keep their active segment mapped and open: the ones that were appended to least
- * recently let go of it. The bound is reached by maintenance and may be exceeded for a moment before. A log is asked
- * to let go by its owner; what nobody did yet is done when the same owner opens another one.
+ * Limits the number of mapped active segments by parking the least recently written. Maintenance enforces the limit, so
+ * it can be exceeded briefly. An owner thread completes pending requests before it opens another writer.
  */
 public final class OpenWriters {
     private static final int AT_ONCE_MAX = 256;
@@ -21,21 +20,11 @@ public final class OpenWriters {
     private final int writersMax;
     private final Set<Log> due = ConcurrentHashMap.newKeySet();
 
-    /**
-     * A bound.
-     *
-     * @param writersMax most logs that keep their active segment open
-     */
     public OpenWriters(int writersMax) {
         this.writersMax = writersMax;
     }
 
-    /**
-     * Asks as many logs as are too many to let go. The maintenance thread; blocks for forces.
-     *
-     * @param logs of the store
-     * @return the number of things done
-     */
+    /** Parks the writers above the limit. Maintenance thread only; blocks on fsync. */
     int park(List<Log> logs) {
         int count = 0;
         for (int i = 0; i < logs.size(); i++) {
@@ -59,17 +48,12 @@ public final class OpenWriters {
             try {
                 work += LogMaintenance.of(open.get(i)).park();
             } catch (final StorageException | IllegalStateException e) {
-                // It failed or was closed, and says so to whoever uses it.
+                // The log failed or was closed, which its next use reports.
             }
         }
         return work;
     }
 
-    /**
-     * Notes that a log waits for its owner.
-     *
-     * @param log with work for its owner
-     */
     void due(Log log) {
         due.add(log);
     }
@@ -92,11 +76,6 @@ public final class OpenWriters {
         }
     }
 
-    /**
-     * Forgets a log.
-     *
-     * @param log that was closed
-     */
     void closed(Log log) {
         due.remove(log);
     }

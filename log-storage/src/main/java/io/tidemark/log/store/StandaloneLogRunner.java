@@ -19,14 +19,13 @@ import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log that is used alone: its store, and its maintenance by a daemon thread that sleeps while nothing is to do.
+ * Owns the store and daemon maintenance thread of a standalone log.
  *
- * <p>The thread lives until the log is closed. An interrupt by somebody else does not end it, and after anything that
- * it throws the log has failed, which every append says: a log whose maintenance ended without a word would fill the
- * disk, and take long to recover.
+ * <p>The thread ignores interrupts and runs until the log is closed. Anything it throws fails the log, because a log
+ * that silently lost its maintenance would fill the disk and recover slowly.
  */
 public final class StandaloneLogRunner implements LogRunner {
-    private static final TopicPartition ALONE = new TopicPartition("log", 0);
+    private static final TopicPartition STANDALONE = new TopicPartition("log", 0);
     private static final long PARK_MIN_NS = 1_000_000;
     private static final long PARK_MAX_NS = 100_000_000;
 
@@ -38,32 +37,16 @@ public final class StandaloneLogRunner implements LogRunner {
         this.store = store;
     }
 
-    /**
-     * Opens a log in a store of its own.
-     *
-     * @param dir the data folder
-     * @param config settings
-     * @param isShared whether any thread may append and the log maintains itself
-     * @return the log, which closes its store
-     */
-    public static Log openAlone(Path dir, LogConfig config, boolean isShared) {
-        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, ALONE);
-        return openAlone(LogStore.open(dir, LogStoreConfig.defaults()), config, isShared);
+    public static Log openStandalone(Path dir, LogConfig config, boolean isShared) {
+        DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, STANDALONE);
+        return openStandalone(LogStore.open(dir, LogStoreConfig.defaults()), config, isShared);
     }
 
-    /**
-     * Opens the log of a store that has no other.
-     *
-     * @param store just opened; closed when this fails
-     * @param config settings
-     * @param isShared whether any thread may append and the log maintains itself
-     * @return the log, which closes the store
-     */
-    public static Log openAlone(LogStore store, LogConfig config, boolean isShared) {
+    public static Log openStandalone(LogStore store, LogConfig config, boolean isShared) {
         try {
             final UUID id =
-                    store.topicIdOf(ALONE).orElseGet(() -> Internals.get().assignTopicId(store, ALONE));
-            final Log log = Internals.get().openLog(store, ALONE, id, config, isShared);
+                    store.topicIdOf(STANDALONE).orElseGet(() -> Internals.get().assignTopicId(store, STANDALONE));
+            final Log log = Internals.get().openLog(store, STANDALONE, id, config, isShared);
             final StandaloneLogRunner own = new StandaloneLogRunner(store);
             if (isShared) {
                 own.start(log);
@@ -103,7 +86,7 @@ public final class StandaloneLogRunner implements LogRunner {
                 isReported = true;
                 LogMaintenance.of(log).reportFailure();
             }
-            // Taken, since nobody sleeps who is interrupted.
+            // Clear the flag, or parking would return immediately.
             final boolean unused = Thread.interrupted();
             idle.idle(work);
         }

@@ -7,20 +7,12 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Takes a data folder against other processes and other stores, and gives it back when it cannot be opened. */
+/** Locks a data directory against other processes and stores. */
 public final class StoreLock {
     private static final String LOCK = ".lock";
 
     private StoreLock() {}
 
-    /**
-     * Makes the folder if need be, and locks it.
-     *
-     * @param fileSystem that holds it
-     * @param directory the folder
-     * @return to be closed to give it back
-     * @throws StorageException when it is in use or cannot be written
-     */
     public static Closeable take(FileSystem fileSystem, Path directory) {
         try {
             fileSystem.createDirectories(directory);
@@ -28,21 +20,14 @@ public final class StoreLock {
             return fileSystem.lock(directory.resolve(LOCK));
         } catch (final LockHeldException e) {
             throw new StorageException(
-                    "data folder is in use: folder=" + directory + "; stop the other process or choose another folder",
+                    "data directory is in use: directory=" + directory
+                            + "; stop the other process or choose another directory",
                     e);
         } catch (final IOException e) {
             throw notOpened(directory, e);
         }
     }
 
-    /**
-     * Gives a folder back that cannot be opened.
-     *
-     * @param lock that was taken
-     * @param directory the folder
-     * @param cause why
-     * @return what to throw
-     */
     public static StorageException giveBack(Closeable lock, Path directory, Exception cause) {
         final StorageException error = cause instanceof StorageException known ? known : notOpened(directory, cause);
         release(lock, error);
@@ -60,7 +45,8 @@ public final class StoreLock {
 
     private static StorageException notOpened(Path directory, Exception cause) {
         return new StorageException(
-                "data folder cannot be opened: folder=" + directory + "; check that it is a folder and can be written",
+                "data directory cannot be opened: directory=" + directory
+                        + "; check that it is a directory and can be written",
                 cause);
     }
 }

@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** One duty cycle of a store's maintenance, log by log and for the folder as a whole. The maintenance thread. */
+/** One cycle of a store's maintenance, log by log and for the directory as a whole. Maintenance thread only. */
 public final class StoreMaintenance {
     private static final long WARNING_INTERVAL_MS = 60_000;
 
     private final StoreContext context;
     private final OpenWriters writers;
     private final StoreRetention retention;
-    private final StoreMetadata ledger;
+    private final StoreMetadata storeMetadata;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
     private final Path directory;
@@ -25,25 +25,19 @@ public final class StoreMaintenance {
             StoreContext context,
             OpenWriters writers,
             StoreRetention retention,
-            StoreMetadata ledger,
+            StoreMetadata storeMetadata,
             LogRemoval removal,
             StoreScrubber scrubber) {
         this.context = context;
         this.writers = writers;
         this.retention = retention;
-        this.ledger = ledger;
+        this.storeMetadata = storeMetadata;
         this.removal = removal;
         this.scrubber = scrubber;
-        this.directory = ledger.directory();
+        this.directory = storeMetadata.directory();
     }
 
-    /**
-     * Runs a cycle. A log whose disk fails is failed, the others go on.
-     *
-     * @param open the logs
-     * @param nowMs the time, on the store's clock
-     * @return the number of things done
-     */
+    /** Runs a cycle. A log whose disk fails is failed, the others continue. */
     public int run(OpenLogs open, long nowMs) {
         final List<Log> logs = open.all();
         int work = 0;
@@ -54,8 +48,7 @@ public final class StoreMaintenance {
             } catch (final IOException | RuntimeException e) {
                 LogMaintenance.of(log).fail(e);
             } catch (final InternalError e) {
-                // A page behind a mapping cannot be had. The JVM may throw that later than the access, so
-                // that it may have been the log before.
+                // The JVM may report a mapped memory fault late, so it may belong to the previous log.
                 LogMaintenance.of(log).fail(e);
                 if (i > 0) {
                     LogMaintenance.of(logs.get(i - 1)).fail(e);
@@ -68,13 +61,12 @@ public final class StoreMaintenance {
         }
         try {
             work += retention.run(logs, nowMs);
-            work += context.dying().run(directory);
-            work += ledger.offsets().writeRecoveryPoints(open);
-            ledger.noteClock();
+            work += context.cleanup().run(directory);
+            work += storeMetadata.offsets().writeRecoveryPoints(open);
+            storeMetadata.checkpointClock();
         } catch (final IOException e) {
-            // None of it is needed for what was promised. The ledger remembers that this run may not end as a clean
-            // one.
-            ledger.spoil();
+            // Durability does not depend on this work, but the shutdown no longer counts as clean.
+            storeMetadata.markUnclean();
             warn(e, nowMs);
         }
         return work + removal.run() + scrubber.run(logs, nowMs);

@@ -25,14 +25,6 @@ public final class StoreRecovery {
     private int done;
     private int failed;
 
-    /**
-     * A recovery.
-     *
-     * @param store with the logs
-     * @param config settings to open them with
-     * @param listener is told about each log
-     * @param total number of logs
-     */
     public StoreRecovery(LogStore store, LogConfig config, RecoveryListener listener, int total) {
         this.store = store;
         this.config = config;
@@ -41,13 +33,6 @@ public final class StoreRecovery {
         left = new CountDownLatch(total);
     }
 
-    /**
-     * Recovers logs and waits until all are done.
-     *
-     * @param partitions names of the logs
-     * @param executor runs one task for each
-     * @return the number of logs that could not be recovered
-     */
     public int run(List<TopicPartition> partitions, Executor executor) {
         for (final TopicPartition partition : partitions) {
             final Runnable task = () -> {
@@ -64,7 +49,7 @@ public final class StoreRecovery {
             try {
                 executor.execute(task);
             } catch (final RejectedExecutionException e) {
-                // Slower, but done.
+                // Fall back to the calling thread.
                 task.run();
             }
         }
@@ -74,7 +59,7 @@ public final class StoreRecovery {
                 left.await();
                 break;
             } catch (final InterruptedException e) {
-                // The store may not be used while tasks work on it; the caller learns of it afterwards.
+                // The store is unusable until the tasks finish; the interrupt is restored afterwards.
                 isInterrupted = true;
             }
         }
@@ -90,9 +75,9 @@ public final class StoreRecovery {
         final Log log;
         try {
             final UUID topicId = store.topicIdOf(partition)
-                    .orElseThrow(() -> new StorageException("folder of a log states no topic id: log=" + partition
+                    .orElseThrow(() -> new StorageException("log directory has no topic id: log=" + partition
                             + "; its partition.metadata is missing, corrupt or of a later version:"
-                            + " restore it, or move the folder away"));
+                            + " restore it, or move the directory away"));
             log = store.openLog(partition, topicId, config);
             log.close();
         } catch (final StorageException e) {

@@ -15,28 +15,21 @@ import java.util.List;
 import org.agrona.collections.LongArrayList;
 
 /**
- * Deletes what the logs of a store need not keep: decides for all of them, notes the new log starts in one go, and only
- * then deletes. On a full disk it deletes first. Owned by the maintenance thread.
+ * Applies retention to all logs: decides, checkpoints the new log starts in one write, then deletes. On a full disk it
+ * deletes first. Maintenance thread only.
  */
 public final class StoreRetention {
     private final OffsetCheckpoints offsets;
     private final long intervalMs;
     private final long bytesMax;
     private long lastMs;
-    /** The logs that are looked at, and what is found and decided; kept empty, so that a look makes no new lists. */
+    /** Reused between checks to avoid allocation. */
     private final List<Log> logs = new ArrayList<>();
 
     private final LongArrayList truncations = new LongArrayList();
     private final List<LogFacts> facts = new ArrayList<>();
     private final List<RetentionDecision> decisions = new ArrayList<>();
 
-    /**
-     * The retention of a store.
-     *
-     * @param offsets where log starts are noted
-     * @param config of the store
-     * @param nowMs the time
-     */
     public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, long nowMs) {
         this.offsets = offsets;
         this.intervalMs = config.retentionInterval().toMillis();
@@ -44,14 +37,6 @@ public final class StoreRetention {
         this.lastMs = nowMs - intervalMs;
     }
 
-    /**
-     * Deletes what is due, if the last look is long enough ago.
-     *
-     * @param open the open logs
-     * @param nowMs the time
-     * @return the number of things done
-     * @throws IOException when the disk failed and the new log starts could not be noted; nothing was deleted
-     */
     public int run(List<Log> open, long nowMs) throws IOException {
         if (nowMs - lastMs < intervalMs) {
             return 0;
@@ -97,7 +82,7 @@ public final class StoreRetention {
         try {
             return LogMaintenance.of(log).rollIfDue(decision.rollsActive(), nowMs);
         } catch (final StorageException e) {
-            // The log has failed and says so to whoever uses it; the others go on.
+            // The log has failed, which its next use reports. Continue with the others.
             return 0;
         }
     }
@@ -112,7 +97,7 @@ public final class StoreRetention {
         try {
             offsets.raiseLogStarts(changes);
         } catch (final NoSpaceException e) {
-            // What is deleted gives space. As these are whole segments, the first one left says where a log begins.
+            // Delete first to free space. The first remaining segment then implies the log start.
             offsets.raiseLogStartsLater(changes);
         }
         int work = 0;

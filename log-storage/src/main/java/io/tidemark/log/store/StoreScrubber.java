@@ -15,17 +15,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads all closed segments again and again, so that what a disk has damaged is found while other replicas still have
- * it: one segment after the other, a piece in a cycle of maintenance, and as fast as it takes to read all of them once
- * in an interval. What the system still has in memory is read from there. Owned by the maintenance thread.
+ * Rereads all closed segments once per interval, one chunk per cycle, to find corruption while other replicas still
+ * have the data. Cached pages are read from memory. Maintenance thread only.
  */
 public final class StoreScrubber {
-    /** A start has other things to read; after it, the logs are open. Shorter for intervals below ten times this. */
+    /** Avoids competing with startup. Capped at a tenth of the interval. */
     static final long START_DELAY_MS = TimeUnit.MINUTES.toMillis(10);
 
     private static final long MEASURE_INTERVAL_MS = TimeUnit.MINUTES.toMillis(1);
     private static final int SHORTEST_PART = 10;
-    /** What could have been read during a longer pause is not made up for. */
+    /** Limits catch-up reading after a pause. */
     private static final long BURST_MS = 1000;
 
     private final long intervalMs;
@@ -48,10 +47,9 @@ public final class StoreScrubber {
     }
 
     /**
-     * The scrubber of a store.
+     * Creates an instance.
      *
      * @param interval in which everything is read once, 0 for never
-     * @param nowMs the time
      */
     public StoreScrubber(Duration interval, long nowMs) {
         this.intervalMs = interval.toMillis();
@@ -59,22 +57,11 @@ public final class StoreScrubber {
         this.seenMs = nowMs;
     }
 
-    /**
-     * How much was read.
-     *
-     * @return bytes since the store was opened; any thread
-     */
     public long bytes() {
         return bytes.get();
     }
 
-    /**
-     * Reads a piece, if it is time for one. A log that is damaged is failed.
-     *
-     * @param logs that are open
-     * @param nowMs the time
-     * @return the number of things done
-     */
+    /** Reads a piece, if it is time for one. A log that is corrupt is failed. */
     public int run(List<Log> logs, long nowMs) {
         if (intervalMs == 0) {
             return 0;
@@ -102,7 +89,7 @@ public final class StoreScrubber {
                 reading = null;
             }
         } catch (final IOException e) {
-            // No file can be opened, say. That is no damage, and others will tell; its turn comes again.
+            // Not corruption (for example, no file descriptors). The next pass retries.
             reading = null;
         }
         return 1;
@@ -144,12 +131,12 @@ public final class StoreScrubber {
         }
     }
 
-    /** The next closed segment of the same log or of one behind it; null when there is none in all logs. */
+    /** The next closed segment of the same log or of one after it; null when there is none in all logs. */
     private @Nullable Reading next(List<Log> logs) {
         if (piece.length == 0 && bytesPerMs > 0) {
             piece = new byte[SegmentScrubber.PIECE_BYTES];
         }
-        // The log where it begins comes once more at the end, for the segments in front.
+        // Visit the first log again at the end, for its earlier segments.
         final int most = logs.isEmpty() || bytesPerMs == 0 ? 0 : logs.size() + 1;
         for (int i = 0; i < most; i++) {
             place = place < logs.size() ? place : 0;
@@ -167,7 +154,7 @@ public final class StoreScrubber {
             place++;
             partition = null;
         }
-        // Nothing is looked for until there is something to measure.
+        // Idle until there are closed segments.
         bytesPerMs = 0;
         return null;
     }
