@@ -28,15 +28,13 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What does one append to a log cost its caller, beside Kafka's own log, a queue of Chronicle, and the bare copy of the
- * same bytes into memory?
+ * Measures append latency against Kafka's log, Chronicle Queue and a plain memory copy, with one writer and no fsync.
  *
- * <p>Expected: the copy plus a checksum (10 ns for 100 B, 27 ns for 1 KiB) plus some ten nanoseconds of checks. Bursts
- * of {@value #BURST} appends are timed. Between them, untimed, each side prepares the memory that comes next, which is
- * what a maintenance thread does beside the writer; {@link SustainedAppendBenchmark} shows what both can do together.
- * Chronicle has no batches: it appends the records one by one, and without a checksum. No fsync; one writer. Files are
- * deleted before the disk has to write them: Kafka's and Chronicle's after each iteration, ours by retention, so that
- * this is a log that has reached its size. What garbage is made says {@link GarbageBenchmark}.
+ * <p>The expected cost is the copy, a checksum (10 ns for 100 B, 27 ns for 1 KiB) and tens of nanoseconds of
+ * validation. Bursts of {@value #BURST} appends are timed. Maintenance, normally done by a background thread, runs
+ * untimed between bursts; {@link SustainedAppendBenchmark} includes it. Chronicle appends single records without a
+ * checksum. Files are deleted before writeback: Kafka's and Chronicle's after each iteration, Tidemark's by retention.
+ * See {@link GarbageBenchmark} for allocation.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -58,12 +56,11 @@ public class AppendBenchmark extends PeerBenchmark {
     @Param({"1", "100"})
     public int batchRecords;
 
-    /** Creates the benchmark's state. */
     public AppendBenchmark() {}
 
-    /** A batch, and a log that takes it. */
+    /** A Tidemark log and a batch to append. */
     @State(Scope.Thread)
-    public static class Ours {
+    public static class TidemarkState {
         private static final int SEGMENT_BYTES = 256 << 20;
         private static final Duration RETENTION_INTERVAL = Duration.ofMillis(100);
 
@@ -72,13 +69,11 @@ public class AppendBenchmark extends PeerBenchmark {
         private Log log;
         private BatchBuilder batch;
 
-        /** Creates the state. */
-        public Ours() {}
+        public TidemarkState() {}
 
         /**
          * Fills a batch, opens a log and appends until old segments are deleted.
          *
-         * @param benchmark that says what a batch holds
          * @throws IOException if there is no place for temporary files
          */
         @Setup(Level.Trial)
@@ -113,11 +108,6 @@ public class AppendBenchmark extends PeerBenchmark {
             } while (work > 0);
         }
 
-        /**
-         * Closes the log and removes its folder.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             store.close();
@@ -125,38 +115,26 @@ public class AppendBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Appends batches as a leader does.
-     *
-     * @param ours log and batch
-     * @return the last base offset
-     */
+    /** Appends batches as a leader does. */
     @Benchmark
-    public long tidemark(Ours ours) {
+    public long tidemark(TidemarkState state) {
         long offset = 0;
         for (int i = 0; i < BURST; i++) {
-            offset = ours.log.append(ours.batch.buffer(), 0, ours.batch.length(), 1);
+            offset = state.log.append(state.batch.buffer(), 0, state.batch.length(), 1);
         }
         return offset;
     }
 
-    /** Kafka's log, in a folder of its own. */
+    /** A Kafka log and a batch to append. */
     @State(Scope.Thread)
-    public static class Kafkas {
+    public static class KafkaState {
         private BenchmarkDirectory directory;
         private KafkaLog log;
         private MemoryRecords records;
         private ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
 
-        /** Creates the state. */
-        public Kafkas() {}
+        public KafkaState() {}
 
-        /**
-         * Opens the log.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if there is no place for temporary files
-         */
         @Setup(Level.Iteration)
         public void open(AppendBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
@@ -165,11 +143,6 @@ public class AppendBenchmark extends PeerBenchmark {
             bytes = records.buffer();
         }
 
-        /**
-         * Closes the log and removes its folder.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Iteration)
         public void close() throws IOException {
             log.close();
@@ -177,50 +150,32 @@ public class AppendBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Kafka's own log appends the same batches as a leader does.
-     *
-     * @param kafkas log and batch
-     * @return the last base offset
-     * @throws IOException if one cannot be appended
-     */
+    /** Appends the same batches to Kafka's log as a leader. */
     @Benchmark
-    public long kafka(Kafkas kafkas) throws IOException {
+    public long kafka(KafkaState state) throws IOException {
         long offset = 0;
         for (int i = 0; i < BURST; i++) {
-            // An append writes the offset into the batch, and the next one wants 0 there.
-            kafkas.bytes.putLong(0, 0);
-            offset = kafkas.log.log().appendAsLeader(kafkas.records, 1).firstOffset();
+            // An append assigns the base offset in place, and the next append requires 0.
+            state.bytes.putLong(0, 0);
+            offset = state.log.log().appendAsLeader(state.records, 1).firstOffset();
         }
         return offset;
     }
 
-    /** A queue of Chronicle. */
+    /** A Chronicle queue. */
     @State(Scope.Thread)
-    public static class Chronicles {
+    public static class ChronicleState {
         private BenchmarkDirectory directory;
         private ChronicleLog log;
 
-        /** Creates the state. */
-        public Chronicles() {}
+        public ChronicleState() {}
 
-        /**
-         * Opens the queue.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if there is no place for temporary files
-         */
         @Setup(Level.Iteration)
         public void open(AppendBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
             log = new ChronicleLog(directory.path(), benchmark.valueBytes);
         }
 
-        /**
-         * Closes the queue and removes its folder.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Iteration)
         public void close() throws IOException {
             log.close();
@@ -228,45 +183,30 @@ public class AppendBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Chronicle appends as many records with the same values.
-     *
-     * @param chronicles the queue
-     */
+    /** Appends the same number of records to Chronicle. */
     @Benchmark
-    public void chronicle(Chronicles chronicles) {
+    public void chronicle(ChronicleState state) {
         for (int i = 0; i < BURST; i++) {
-            chronicles.log.append(batchRecords);
+            state.log.append(batchRecords);
         }
     }
 
-    /** Memory of the process, and a batch. */
+    /** A heap buffer and a batch to copy. */
     @State(Scope.Thread)
     public static class Memory {
         private final UnsafeBuffer memory = new UnsafeBuffer(new byte[MEMORY_BYTES]);
         private BatchBuilder batch;
         private int position;
 
-        /** Creates the state. */
         public Memory() {}
 
-        /**
-         * Fills a batch.
-         *
-         * @param benchmark that says what a batch holds
-         */
         @Setup(Level.Trial)
         public void fill(AppendBenchmark benchmark) {
             batch = FilledLogs.batch(benchmark.batchRecords, benchmark.valueBytes);
         }
     }
 
-    /**
-     * The floor: the same bytes copied round and round in memory.
-     *
-     * @param copy where to and what
-     * @return the position
-     */
+    /** Baseline: copies the same bytes into a circular buffer. */
     @Benchmark
     public int copyOnly(Memory copy) {
         for (int i = 0; i < BURST; i++) {

@@ -18,9 +18,7 @@ import java.util.stream.Stream;
 import org.apache.zookeeper.server.embedded.ExitHandler;
 import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 
-/**
- * A coordination service of a benchmark's own, on this machine, with its data in a temporary folder that goes with it.
- */
+/** A coordination service started on this machine for a benchmark, with a temporary data directory. */
 abstract class BenchedService implements AutoCloseable {
     private final Path directory;
 
@@ -28,12 +26,7 @@ abstract class BenchedService implements AutoCloseable {
         this.directory = directory;
     }
 
-    /**
-     * Starts a service.
-     *
-     * @param backEnd {@code local}, {@code local-durable}, {@code zk} or {@code etcd}
-     * @return the service
-     */
+    /** Starts {@code local}, {@code local-durable}, {@code zk} or {@code etcd}. */
     static BenchedService start(String backEnd) {
         try {
             Path directory = Files.createTempDirectory("tidemark-jmh-");
@@ -45,19 +38,13 @@ abstract class BenchedService implements AutoCloseable {
                 default -> throw new IllegalArgumentException("unknown back end: backEnd=" + backEnd);
             };
         } catch (IOException failed) {
-            throw new UncheckedIOException("no temporary folder", failed);
+            throw new UncheckedIOException("cannot create a temporary directory", failed);
         }
     }
 
-    /**
-     * Opens a client.
-     *
-     * @param name names it
-     * @return a new client, to be closed by the caller
-     */
+    /** Opens a client, which the caller must close. */
     abstract Coordination open(String name);
 
-    /** Ends the service. */
     abstract void stop();
 
     @Override
@@ -68,7 +55,7 @@ abstract class BenchedService implements AutoCloseable {
                 Files.delete(file);
             }
         } catch (IOException failed) {
-            throw new UncheckedIOException("folder cannot be removed: folder=" + directory, failed);
+            throw new UncheckedIOException("directory cannot be removed: path=" + directory, failed);
         }
     }
 
@@ -76,7 +63,7 @@ abstract class BenchedService implements AutoCloseable {
         return CoordinationConfig.builder().clientName(name).build();
     }
 
-    /** The store of this process. */
+    /** An in-process store. */
     private static final class Local extends BenchedService {
         private final LocalStore store;
 
@@ -96,7 +83,7 @@ abstract class BenchedService implements AutoCloseable {
         }
     }
 
-    /** One ZooKeeper server in this process; it forces each transaction to the disk. */
+    /** An in-process ZooKeeper server that fsyncs each transaction. */
     private static final class Zk extends BenchedService {
         private final ZooKeeperServerEmbedded server;
 
@@ -115,7 +102,7 @@ abstract class BenchedService implements AutoCloseable {
                         .build();
                 server.start(TimeUnit.SECONDS.toMillis(60));
             } catch (Exception failed) {
-                throw new IllegalStateException("ZooKeeper does not start", failed);
+                throw new IllegalStateException("cannot start ZooKeeper", failed);
             }
         }
 
@@ -130,7 +117,7 @@ abstract class BenchedService implements AutoCloseable {
         }
     }
 
-    /** One etcd in a process of its own; it forces each transaction to the disk. */
+    /** An etcd child process that fsyncs each transaction. */
     private static final class Etcd extends BenchedService {
         private final Process process;
         private final int port;

@@ -8,10 +8,7 @@ import net.openhft.chronicle.queue.ExcerptTailer;
 import net.openhft.chronicle.queue.RollCycles;
 import net.openhft.chronicle.queue.impl.single.SingleChronicleQueueBuilder;
 
-/**
- * The peer: a queue of Chronicle, without fsync. It has no batches and no checksum: a record is its value. Not
- * thread-safe.
- */
+/** A Chronicle queue for comparison, without fsync, batches or checksums. Not thread-safe. */
 final class ChronicleLog implements AutoCloseable {
     private final ChronicleQueue queue;
     private final ExcerptAppender appender;
@@ -20,12 +17,6 @@ final class ChronicleLog implements AutoCloseable {
     private final Bytes<?> read;
     private long firstIndex = Long.MAX_VALUE;
 
-    /**
-     * Opens a queue.
-     *
-     * @param directory of it, made when it is not there
-     * @param valueBytes bytes of each value
-     */
     ChronicleLog(Path directory, int valueBytes) {
         queue = SingleChronicleQueueBuilder.binary(directory)
                 .rollCycle(RollCycles.FAST_DAILY)
@@ -36,22 +27,13 @@ final class ChronicleLog implements AutoCloseable {
         read = Bytes.allocateDirect(valueBytes);
     }
 
-    /**
-     * Appends records.
-     *
-     * @param count of them
-     */
     void append(int count) {
         for (int i = 0; i < count; i++) {
             appender.writeBytes(value);
         }
     }
 
-    /**
-     * Reads the next record; after the last one comes the first.
-     *
-     * @return bytes of its value
-     */
+    /** Reads the next record, wrapping around at the end, and returns its size. */
     long next() {
         read.clear();
         if (!tailer.readBytes(read)) {
@@ -61,12 +43,7 @@ final class ChronicleLog implements AutoCloseable {
         return read.readRemaining();
     }
 
-    /**
-     * Reads one record.
-     *
-     * @param number of it, from 0
-     * @return bytes of its value
-     */
+    /** Reads the record with this zero-based index and returns its size. */
     long at(long number) {
         if (firstIndex == Long.MAX_VALUE) {
             // Known as soon as there is a record.

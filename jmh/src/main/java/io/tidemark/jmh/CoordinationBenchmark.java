@@ -33,17 +33,15 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What does the same call cost on each coordination back end: a conditional write, a transaction, the way from a write
- * to its notification, and the change of a leader?
+ * Measures conditional writes, transactions, watch notifications and leader changes on each coordination back end.
  *
- * <p>Expected: memory costs the hand-over between threads (some ten microseconds), whatever is forced to the disk costs
- * one force per write when the writes wait for each other (0.1 to 3 ms, by the disk) and one force for many when they
- * do not. A notification adds one hand-over. A new leader needs three rounds: the old key vanishes, the next one hears
- * of it, and writes key and term. A leader that dies without a word is found out by its time to live, which is not
- * measured here.
+ * <p>The in-memory store should cost a thread handoff (tens of microseconds). Durable stores cost one fsync (0.1 to 3
+ * ms) per sequential write; concurrent writes share one. A notification adds a handoff. A leader change takes three
+ * steps: delete the key, notify the successor, and write the new key and term. Detecting a crashed leader by session
+ * expiry is not measured.
  *
- * <p>One server on this machine, one client with one thread that waits; values of 100 bytes. ZooKeeper runs in the JVM
- * of the benchmark, etcd in a process of its own.
+ * <p>Uses one server on this machine, one blocking client thread and 100-byte values. ZooKeeper runs in the benchmark's
+ * JVM, etcd in a child process.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -57,7 +55,6 @@ public class CoordinationBenchmark {
     private static final byte[] VALUE = new byte[100];
     private static final Duration TTL = Duration.ofSeconds(10);
 
-    /** Which service. */
     @Param({"local", "local-durable", "zk", "etcd"})
     public String backEnd = "";
 
@@ -70,10 +67,9 @@ public class CoordinationBenchmark {
     private Candidate leader;
     private Candidate next;
 
-    /** Made by the harness. */
     public CoordinationBenchmark() {}
 
-    /** How far a watch has come. */
+    /** Tracks the highest revision that a watch has delivered. */
     private static final class Seen implements WatchListener {
         private volatile long revision;
 
@@ -92,7 +88,7 @@ public class CoordinationBenchmark {
         }
     }
 
-    /** One who stands for election, with a session of its own. */
+    /** An election candidate with its own session. */
     private static final class Candidate {
         private final LeaderElection election;
         private final Session session;
@@ -101,10 +97,10 @@ public class CoordinationBenchmark {
         Candidate(Coordination client) {
             election = LeaderElection.byName(client, Key.of("/leader"), Key.of("/leader_epoch"));
             session = join(client.openSession(TTL));
-            campaign = stand();
+            campaign = startCampaign();
         }
 
-        CompletionStage<Leadership> stand() {
+        CompletionStage<Leadership> startCampaign() {
             campaign = election.campaign(session, VALUE);
             return campaign;
         }
@@ -114,7 +110,6 @@ public class CoordinationBenchmark {
         return stage.toCompletableFuture().join();
     }
 
-    /** Starts the service. */
     @Setup(Level.Trial)
     public void start() {
         service = BenchedService.start(backEnd);
@@ -130,7 +125,6 @@ public class CoordinationBenchmark {
         next = new Candidate(watcher);
     }
 
-    /** Ends the service. */
     @TearDown(Level.Trial)
     public void stop() {
         watcher.close();
@@ -142,7 +136,7 @@ public class CoordinationBenchmark {
         if (join(client.commit(builder.build())) instanceof TxnResult.Committed done) {
             return done.versions();
         }
-        throw new IllegalStateException("a write was refused, and nobody else writes");
+        throw new IllegalStateException("a write was rejected although there is no other writer");
     }
 
     private Version update(int index) {
@@ -152,44 +146,32 @@ public class CoordinationBenchmark {
         return version;
     }
 
-    /**
-     * One write after the other.
-     *
-     * @return its version
-     */
+    /** Measures sequential writes. */
     @Benchmark
     public Version conditionalWrite() {
         return update(0);
     }
 
-    /**
-     * Writes that do not wait for each other; the score is that of one.
-     *
-     * @return the last version
-     */
+    /** Measures concurrent writes; the score is per write. */
     @Benchmark
     @BenchmarkMode(Mode.Throughput)
     @OutputTimeUnit(TimeUnit.SECONDS)
     @OperationsPerInvocation(IN_FLIGHT)
     public Version conditionalWritesInFlight() {
-        List<CompletionStage<TxnResult>> underWay = new ArrayList<>();
+        List<CompletionStage<TxnResult>> inFlight = new ArrayList<>();
         for (int i = 0; i < IN_FLIGHT; i++) {
-            underWay.add(client.commit(
+            inFlight.add(client.commit(
                     Txn.builder().update(keys.get(i), VALUE, versions.get(i)).build()));
         }
         for (int i = 0; i < IN_FLIGHT; i++) {
-            if (join(underWay.get(i)) instanceof TxnResult.Committed done) {
+            if (join(inFlight.get(i)) instanceof TxnResult.Committed done) {
                 versions.set(i, done.versions().get(0));
             }
         }
         return versions.get(0);
     }
 
-    /**
-     * Two updates under one check.
-     *
-     * @return the versions
-     */
+    /** Two updates under one check. */
     @Benchmark
     public List<Version> transaction() {
         List<Version> written = committed(Txn.builder()
@@ -201,11 +183,7 @@ public class CoordinationBenchmark {
         return written;
     }
 
-    /**
-     * From the call of a write to the notification of another client.
-     *
-     * @return the revision of the write
-     */
+    /** Measures the time from a write until another client is notified. */
     @Benchmark
     public long watchNotification() {
         long revision = update(0).modRevision();
@@ -215,17 +193,13 @@ public class CoordinationBenchmark {
         return revision;
     }
 
-    /**
-     * From the resignation of a leader to the leadership of the next, which waits for it.
-     *
-     * @return the term of the next
-     */
+    /** Measures the time from a leader's resignation until a waiting candidate is elected. */
     @Benchmark
     public long electionFailOver() {
         Leadership old = join(leader.campaign);
         old.resign();
         long term = join(next.campaign).term();
-        leader.stand();
+        leader.startCampaign();
         Candidate resigned = leader;
         leader = next;
         next = resigned;

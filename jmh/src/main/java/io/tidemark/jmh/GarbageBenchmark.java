@@ -26,14 +26,12 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * How much garbage does a batch make when it is appended, and when it is read?
+ * Measures allocation per appended or scanned batch. Run it with {@code -prof gc} and read {@code gc.alloc.rate.norm},
+ * which covers all threads.
  *
- * <p>To be run with {@code -prof gc}: {@code gc.alloc.rate.norm} is the answer, in bytes for each batch. It counts all
- * threads of the JVM. Expected: 0 B. An append and a scan make nothing; what is left is what the maintenance takes for
- * a segment, from its making to its deletion, some 20 KB (names and handles of files), and segments have their default
- * size of 1 GiB. The log has reached its size: old segments are deleted as new ones come. Time is the average, because
- * samples of it would make garbage themselves, and includes all of the maintenance: it says how fast the disk is. Needs
- * 4 GiB in the temporary folder.
+ * <p>The expected result is 0 B: only maintenance allocates, about 20 KB of file names and handles per 1 GiB segment.
+ * Retention keeps the log at a steady size. The mode is average time because sampling allocates; the time includes
+ * maintenance and mostly reflects disk speed. Needs 4 GiB in the temporary directory.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -43,7 +41,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @OperationsPerInvocation(GarbageBenchmark.BURST)
 @State(Scope.Thread)
 public class GarbageBenchmark {
-    /** Batches between two passes of the maintenance. */
+    /** Batches between maintenance passes. */
     public static final int BURST = 256;
 
     private static final int SLICE_BYTES = 1 << 20;
@@ -56,15 +54,13 @@ public class GarbageBenchmark {
     @Param({"1", "100"})
     public int batchRecords;
 
-    /** Creates the benchmark's state. */
     public GarbageBenchmark() {}
 
-    /** Something done once. */
     private interface Closing {
         void run() throws IOException;
     }
 
-    /** Closes something with the JVM: JMH counts what a tear-down allocates as if the last iteration had. */
+    /** Defers cleanup to JVM exit, because JMH attributes teardown allocation to the last iteration. */
     private static void atEnd(Closing closing) {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {
@@ -75,7 +71,7 @@ public class GarbageBenchmark {
         }));
     }
 
-    /** A batch, and a log that takes it. */
+    /** A log and a batch to append. */
     @State(Scope.Thread)
     public static class Writer {
         private static final Duration RETENTION_INTERVAL = Duration.ofMillis(100);
@@ -85,13 +81,11 @@ public class GarbageBenchmark {
         private Log log;
         private BatchBuilder batch;
 
-        /** Creates the state. */
         public Writer() {}
 
         /**
          * Opens a log and appends until old segments are deleted.
          *
-         * @param benchmark that says what a batch holds
          * @throws IOException if there is no place for temporary files
          */
         @Setup(Level.Trial)
@@ -128,37 +122,25 @@ public class GarbageBenchmark {
         }
     }
 
-    /**
-     * Appends batches as a leader does, with the maintenance that they need.
-     *
-     * @param writer log and batch
-     * @return the last base offset
-     */
+    /** Appends batches as a leader does, with the maintenance that they need. */
     @Benchmark
     public long append(Writer writer) {
         return writer.append();
     }
 
-    /** A filled log and the place of its reader. */
+    /** A filled log and a read position. */
     @State(Scope.Thread)
     public static class Reader {
         private BenchmarkDirectory directory;
         private Log log;
         private LogScan scan;
 
-        /** Creates the state. */
         public Reader() {}
 
-        /**
-         * Fills a log and opens it.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if the log cannot be written
-         */
         @Setup(Level.Trial)
         public void open(GarbageBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillOurs(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
             scan = new LogScan(log, SLICE_BYTES);
             atEnd(this::close);
@@ -171,12 +153,7 @@ public class GarbageBenchmark {
         }
     }
 
-    /**
-     * Reads batches with their checksums and all their records.
-     *
-     * @param reader the log
-     * @return something of each record
-     */
+    /** Reads batches with their checksums and all their records. */
     @Benchmark
     public long scan(Reader reader) {
         long sum = 0;

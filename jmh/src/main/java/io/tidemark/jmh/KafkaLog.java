@@ -16,19 +16,12 @@ import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
-/** The peer: Kafka's own log of one partition, without fsync, as its broker uses it. Not thread-safe. */
+/** Kafka's partition log for comparison, used as its broker does, without fsync. Not thread-safe. */
 final class KafkaLog implements AutoCloseable {
     private final KafkaScheduler scheduler = new KafkaScheduler(1);
     private final UnifiedLog log;
 
-    /**
-     * Opens a partition.
-     *
-     * @param directory of the partition, made when it is not there
-     * @param segmentBytes greatest size of a segment
-     * @param isClean whether it was closed cleanly; if not, everything is read and checked
-     * @throws IOException if the folder cannot be made or the log cannot be opened
-     */
+    /** Opens or creates the log. Runs a full recovery unless {@code isClean} is true. */
     KafkaLog(Path directory, int segmentBytes, boolean isClean) throws IOException {
         Files.createDirectories(directory);
         scheduler.startup();
@@ -50,13 +43,6 @@ final class KafkaLog implements AutoCloseable {
                 Optional.empty());
     }
 
-    /**
-     * Makes a batch.
-     *
-     * @param count number of records
-     * @param valueBytes bytes of each value
-     * @return the batch
-     */
     static MemoryRecords batch(int count, int valueBytes) {
         SimpleRecord[] records = new SimpleRecord[count];
         for (int i = 0; i < count; i++) {
@@ -65,11 +51,6 @@ final class KafkaLog implements AutoCloseable {
         return MemoryRecords.withRecords(Compression.NONE, records);
     }
 
-    /**
-     * The log itself.
-     *
-     * @return Kafka's object
-     */
     UnifiedLog log() {
         return log;
     }

@@ -5,7 +5,7 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 
-/** Reads a log of ours from its beginning to its end, round and round, with all checksums and all records. */
+/** Scans a non-empty Tidemark log repeatedly, validating every checksum and visiting every record. */
 final class LogScan implements AutoCloseable {
     private final Log log;
     private final int sliceBytes;
@@ -15,22 +15,12 @@ final class LogScan implements AutoCloseable {
     private int end;
     private long next;
 
-    /**
-     * Stands before the first batch.
-     *
-     * @param log to be read; it has batches and stays open
-     * @param sliceBytes that are read at once
-     */
     LogScan(Log log, int sliceBytes) {
         this.log = log;
         this.sliceBytes = sliceBytes;
     }
 
-    /**
-     * Reads the next batch.
-     *
-     * @return something of each record
-     */
+    /** Reads the next batch. The returned sum prevents dead code elimination. */
     long readBatch() {
         if (at == end) {
             if (!log.read(next, sliceBytes, Long.MAX_VALUE, slice)) {
@@ -51,7 +41,6 @@ final class LogScan implements AutoCloseable {
         return sum;
     }
 
-    /** Gives the last slice back. */
     @Override
     public void close() {
         slice.close();

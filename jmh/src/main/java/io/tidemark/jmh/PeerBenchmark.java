@@ -3,8 +3,8 @@ package io.tidemark.jmh;
 import org.openjdk.jmh.annotations.Fork;
 
 /**
- * What the benchmarks beside peers share: how often they are forked, and the flags of those JVMs. Agrona needs the
- * first flag. Chronicle needs all of them on Java 17, and would report its use to its makers without the property.
+ * Fork settings for the comparisons with Kafka and Chronicle. Agrona needs the first flag, and Chronicle needs all of
+ * them on Java 17. The property disables Chronicle's usage reporting.
  */
 @Fork(
         value = 3,
@@ -22,6 +22,5 @@ import org.openjdk.jmh.annotations.Fork;
             "-Dchronicle.analytics.disable=true"
         })
 abstract class PeerBenchmark {
-    /** For its subclasses. */
     PeerBenchmark() {}
 }

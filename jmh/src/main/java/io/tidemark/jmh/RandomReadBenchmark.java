@@ -23,12 +23,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What does it cost to find the batch of an offset drawn at random and to reach its first record?
+ * Measures the time to find the batch at a random offset and read its first record.
  *
- * <p>Expected: a binary search over the segments and over the sparse index in memory (some 15 steps), then up to one
- * index interval (4 KiB) of headers one by one: below a microsecond, most of it cache misses. The offsets come from a
- * fixed seed; the log (128 MiB) is in the page cache. Bursts of {@value #BURST} reads are timed. Chronicle finds a
- * record by its index, and copies it.
+ * <p>The expected cost is under a microsecond, mostly cache misses: binary searches of the segments and the sparse
+ * index (about 15 steps), then a scan of up to one index interval (4 KiB). Offsets use a fixed seed, and the 128 MiB
+ * log is in the page cache. Bursts of {@value #BURST} reads are timed. Chronicle looks up a record by index and copies
+ * it.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -47,45 +47,32 @@ public class RandomReadBenchmark extends PeerBenchmark {
     private SplittableRandom random = new SplittableRandom(1);
     private long records;
 
-    /** Creates the benchmark's state. */
     public RandomReadBenchmark() {}
 
-    /** Starts the same row of offsets for everybody. */
+    /** Gives every implementation the same sequence of offsets. */
     @Setup(Level.Trial)
     public void seed() {
         random = new SplittableRandom(1);
         records = FilledLogs.records(1, valueBytes);
     }
 
-    /** A filled log of ours. */
+    /** A filled Tidemark log. */
     @State(Scope.Thread)
-    public static class Ours {
+    public static class TidemarkState {
         private final LogSlice slice = new LogSlice();
         private final RecordBatch batch = new RecordBatch();
         private BenchmarkDirectory directory;
         private Log log;
 
-        /** Creates the state. */
-        public Ours() {}
+        public TidemarkState() {}
 
-        /**
-         * Fills the log and opens it.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if the log cannot be written
-         */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillOurs(directory.path(), 1, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), 1, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
         }
 
-        /**
-         * Closes the log and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             slice.close();
@@ -102,49 +89,31 @@ public class RandomReadBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads records of ours.
-     *
-     * @param ours the log
-     * @return the length of all values
-     */
     @Benchmark
-    public long tidemark(Ours ours) {
+    public long tidemark(TidemarkState state) {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
-            sum += ours.read(random.nextLong(records));
+            sum += state.read(random.nextLong(records));
         }
         return sum;
     }
 
-    /** A filled log of Kafka's. */
+    /** A filled Kafka log. */
     @State(Scope.Thread)
-    public static class Kafkas {
+    public static class KafkaState {
         private BenchmarkDirectory directory;
         private KafkaLog log;
 
-        /** Creates the state. */
-        public Kafkas() {}
+        public KafkaState() {}
 
-        /**
-         * Fills the log and opens it.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if the log cannot be written
-         */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), 1, benchmark.valueBytes);
+            FilledLogs.fillKafka(directory.path().resolve("kafka-0"), 1, benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
             log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
 
-        /**
-         * Closes the log and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
@@ -152,18 +121,11 @@ public class RandomReadBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads records of Kafka's.
-     *
-     * @param kafkas the log
-     * @return the length of all values
-     * @throws IOException if one cannot be read
-     */
     @Benchmark
-    public long kafka(Kafkas kafkas) throws IOException {
+    public long kafka(KafkaState state) throws IOException {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
-            sum += kafkas.log
+            sum += state.log
                     .log()
                     .read(random.nextLong(records), 1, FetchIsolation.LOG_END, true)
                     .records
@@ -175,32 +137,20 @@ public class RandomReadBenchmark extends PeerBenchmark {
         return sum;
     }
 
-    /** A filled queue of Chronicle. */
+    /** A filled Chronicle queue. */
     @State(Scope.Thread)
-    public static class Chronicles {
+    public static class ChronicleState {
         private BenchmarkDirectory directory;
         private ChronicleLog log;
 
-        /** Creates the state. */
-        public Chronicles() {}
+        public ChronicleState() {}
 
-        /**
-         * Fills the queue.
-         *
-         * @param benchmark that says what a record holds
-         * @throws IOException if there is no place for temporary files
-         */
         @Setup(Level.Trial)
         public void open(RandomReadBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
             log = FilledLogs.chronicle(directory.path(), 1, benchmark.valueBytes);
         }
 
-        /**
-         * Closes the queue and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
@@ -208,17 +158,11 @@ public class RandomReadBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads records of Chronicle's.
-     *
-     * @param chronicles the queue
-     * @return the length of all values
-     */
     @Benchmark
-    public long chronicle(Chronicles chronicles) {
+    public long chronicle(ChronicleState state) {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
-            sum += chronicles.log.at(random.nextLong(records));
+            sum += state.log.at(random.nextLong(records));
         }
         return sum;
     }

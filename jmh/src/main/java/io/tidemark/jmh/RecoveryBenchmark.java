@@ -18,11 +18,11 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * How long does it take to open a log of 128 MiB: after a clean stop, and after a crash when nothing is known to be
- * durable, so that every batch is read and summed? Closing it again is part of the figure, forces included.
+ * Measures the time to open and close a 128 MiB log, including fsync, after a clean shutdown and after a crash that
+ * requires validating every batch.
  *
- * <p>Expected: the crash costs the reading of 128 MiB through the channel (10 GB/s from the page cache) plus the
- * checksums, some tens of milliseconds; the clean stop costs a few small files.
+ * <p>Crash recovery should take tens of milliseconds: reading from the page cache (10 GB/s) plus checksums. A clean
+ * start reads only a few small files.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -36,37 +36,21 @@ public class RecoveryBenchmark extends PeerBenchmark {
 
     private BenchmarkDirectory directory;
 
-    /** Creates the benchmark's state. */
     public RecoveryBenchmark() {}
 
-    /**
-     * Fills both logs.
-     *
-     * @throws IOException if a log cannot be written
-     */
     @Setup(Level.Trial)
     public void fill() throws IOException {
         directory = new BenchmarkDirectory();
-        FilledLogs.fillOurs(directory.path().resolve("ours"), 100, valueBytes);
-        FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), 100, valueBytes);
+        FilledLogs.fillTidemark(directory.path().resolve("ours"), 100, valueBytes);
+        FilledLogs.fillKafka(directory.path().resolve("kafka-0"), 100, valueBytes);
     }
 
-    /**
-     * Removes both.
-     *
-     * @throws IOException if the folder cannot be removed
-     */
     @TearDown(Level.Trial)
     public void delete() throws IOException {
         directory.delete();
     }
 
-    /**
-     * Opens ours after a crash: marker and recovery point are gone, as if nothing had ever been forced.
-     *
-     * @return the end of the log
-     * @throws IOException if a file cannot be removed
-     */
+    /** Deletes the clean shutdown marker and the recovery points to cause a full recovery. */
     @Benchmark
     public long tidemarkAfterCrash() throws IOException {
         Files.deleteIfExists(directory.path().resolve("ours").resolve("tidemark.clean-stop"));
@@ -80,11 +64,6 @@ public class RecoveryBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Opens ours after a clean stop.
-     *
-     * @return the end of the log
-     */
     @Benchmark
     public long tidemarkAfterStop() {
         try (Log log = FilledLogs.open(directory.path().resolve("ours"))) {
@@ -92,12 +71,6 @@ public class RecoveryBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Opens Kafka's after a crash.
-     *
-     * @return the end of the log
-     * @throws IOException if it cannot be opened
-     */
     @Benchmark
     public long kafkaAfterCrash() throws IOException {
         try (KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false)) {
@@ -105,12 +78,6 @@ public class RecoveryBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Opens Kafka's after a clean stop.
-     *
-     * @return the end of the log
-     * @throws IOException if it cannot be opened
-     */
     @Benchmark
     public long kafkaAfterStop() throws IOException {
         try (KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, true)) {

@@ -25,13 +25,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What does one batch cost when a log is read from its beginning to its end, with its checksum and all its records?
+ * Measures the cost per batch of a sequential scan that validates checksums and visits every record.
  *
- * <p>Expected: the checksum at memory speed (10 ns for 100 B, 1.2 µs for 64 KiB) plus a few nanoseconds per record for
- * its lengths. The log (128 MiB in segments of 32 MiB, in the page cache) is read in slices of 1 MiB, round and round;
- * bursts of {@value #BURST} batches are timed. Chronicle has neither batches nor checksums: it reads as many records,
- * and copies each value, as its readers do. Kafka's slices are read into memory, as for its consumers. What garbage
- * is made says {@link GarbageBenchmark}.
+ * <p>The expected cost is the checksum (10 ns for 100 B, 1.2 µs for 64 KiB) plus a few nanoseconds per record. The log
+ * (128 MiB in 32 MiB segments, in the page cache) is read repeatedly in 1 MiB slices; bursts of {@value #BURST} batches
+ * are timed. Chronicle has no batches or checksums, and copies the same number of values. Kafka's slices are read into
+ * memory, as for its consumers. See {@link GarbageBenchmark} for allocation.
  */
 @BenchmarkMode(Mode.SampleTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -53,38 +52,25 @@ public class ScanBenchmark extends PeerBenchmark {
     @Param({"1", "100"})
     public int batchRecords;
 
-    /** Creates the benchmark's state. */
     public ScanBenchmark() {}
 
-    /** A filled log of ours and the place of its reader. */
+    /** A filled Tidemark log and a read position. */
     @State(Scope.Thread)
-    public static class Ours {
+    public static class TidemarkState {
         private BenchmarkDirectory directory;
         private Log log;
         private LogScan scan;
 
-        /** Creates the state. */
-        public Ours() {}
+        public TidemarkState() {}
 
-        /**
-         * Fills the log and opens it.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if the log cannot be written
-         */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillOurs(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillTidemark(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
             log = FilledLogs.open(directory.path());
             scan = new LogScan(log, SLICE_BYTES);
         }
 
-        /**
-         * Closes the log and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             scan.close();
@@ -93,24 +79,18 @@ public class ScanBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads the next batches of ours.
-     *
-     * @param ours the log
-     * @return something of each record
-     */
     @Benchmark
-    public long tidemark(Ours ours) {
+    public long tidemark(TidemarkState state) {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
-            sum += ours.scan.readBatch();
+            sum += state.scan.readBatch();
         }
         return sum;
     }
 
-    /** A filled log of Kafka's and the place of its reader. */
+    /** A filled Kafka log and a read position. */
     @State(Scope.Thread)
-    public static class Kafkas {
+    public static class KafkaState {
         private BenchmarkDirectory directory;
         private KafkaLog log;
         private final ByteBuffer slice = ByteBuffer.allocate(SLICE_BYTES);
@@ -118,28 +98,16 @@ public class ScanBenchmark extends PeerBenchmark {
         private Iterator<? extends org.apache.kafka.common.record.internal.RecordBatch> batches =
                 Collections.emptyIterator();
 
-        /** Creates the state. */
-        public Kafkas() {}
+        public KafkaState() {}
 
-        /**
-         * Fills the log and opens it.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if the log cannot be written
-         */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
-            FilledLogs.fillKafkas(directory.path().resolve("kafka-0"), benchmark.batchRecords, benchmark.valueBytes);
+            FilledLogs.fillKafka(directory.path().resolve("kafka-0"), benchmark.batchRecords, benchmark.valueBytes);
             // Opened as after a crash: Kafka's log leaves the last index untrimmed here, and would scan half a segment.
             log = new KafkaLog(directory.path().resolve("kafka-0"), FilledLogs.SEGMENT_BYTES, false);
         }
 
-        /**
-         * Closes the log and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
@@ -151,7 +119,7 @@ public class ScanBenchmark extends PeerBenchmark {
                 if (next >= log.log().logEndOffset()) {
                     next = 0;
                 }
-                // As its consumers get them: in memory. In place its batches are read from the file one by one.
+                // Read into memory, as for a consumer. Iterating in place would read the file once per batch.
                 FileRecords found =
                         (FileRecords) log.log().read(next, SLICE_BYTES, FetchIsolation.LOG_END, true).records;
                 slice.clear();
@@ -169,48 +137,29 @@ public class ScanBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads the next batches of Kafka's.
-     *
-     * @param kafkas the log
-     * @return something of each record
-     * @throws IOException if one cannot be read
-     */
     @Benchmark
-    public long kafka(Kafkas kafkas) throws IOException {
+    public long kafka(KafkaState state) throws IOException {
         long sum = 0;
         for (int i = 0; i < BURST; i++) {
-            sum += kafkas.readBatch();
+            sum += state.readBatch();
         }
         return sum;
     }
 
-    /** A filled queue of Chronicle, which knows the place of its reader. */
+    /** A filled Chronicle queue. */
     @State(Scope.Thread)
-    public static class Chronicles {
+    public static class ChronicleState {
         private BenchmarkDirectory directory;
         private ChronicleLog log;
 
-        /** Creates the state. */
-        public Chronicles() {}
+        public ChronicleState() {}
 
-        /**
-         * Fills the queue.
-         *
-         * @param benchmark that says what a batch holds
-         * @throws IOException if there is no place for temporary files
-         */
         @Setup(Level.Trial)
         public void open(ScanBenchmark benchmark) throws IOException {
             directory = new BenchmarkDirectory();
             log = FilledLogs.chronicle(directory.path(), benchmark.batchRecords, benchmark.valueBytes);
         }
 
-        /**
-         * Closes the queue and removes it.
-         *
-         * @throws IOException if the folder cannot be removed
-         */
         @TearDown(Level.Trial)
         public void close() throws IOException {
             log.close();
@@ -218,17 +167,11 @@ public class ScanBenchmark extends PeerBenchmark {
         }
     }
 
-    /**
-     * Reads as many records of Chronicle's.
-     *
-     * @param chronicles the queue
-     * @return something of each record
-     */
     @Benchmark
-    public long chronicle(Chronicles chronicles) {
+    public long chronicle(ChronicleState state) {
         long sum = 0;
         for (int i = 0; i < BURST * batchRecords; i++) {
-            sum += chronicles.log.next();
+            sum += state.log.next();
         }
         return sum;
     }

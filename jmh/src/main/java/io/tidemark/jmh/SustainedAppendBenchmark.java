@@ -20,12 +20,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * How long does one writer take to put 128 MiB of batches into a new log, with everything that is done beside it?
+ * Measures the time for one writer to append 128 MiB to a new log, without fsync.
  *
- * <p>{@link AppendBenchmark} leaves out what happens between its bursts; this one leaves out nothing but closing. Each
- * byte is written twice by ours (zeros that hold the place on the disk, then the batch), by its maintenance thread or,
- * when the writer is faster, by the writer. Expected: 128 MiB at some 2 GB/s, and for single records the cost of the
- * appends. No fsync. Chronicle appends the records one by one, without checksum, into a sparse file.
+ * <p>Unlike {@link AppendBenchmark}, this includes maintenance and excludes only closing. Tidemark writes each byte
+ * twice: zeros to reserve disk space, then the batch. The maintenance thread writes the zeros unless the writer
+ * overtakes it. The expected rate is about 2 GB/s; with single records the per-append cost dominates. Chronicle appends
+ * single records to a sparse file, without checksums.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -44,35 +44,20 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     private BenchmarkDirectory directory;
     private AutoCloseable opened = () -> {};
 
-    /** Creates the benchmark's state. */
     public SustainedAppendBenchmark() {}
 
-    /**
-     * Makes an empty folder.
-     *
-     * @throws IOException if there is no place for temporary files
-     */
     @Setup(Level.Iteration)
     public void prepare() throws IOException {
         directory = new BenchmarkDirectory();
     }
 
-    /**
-     * Closes the log and removes it.
-     *
-     * @throws Exception if it cannot be closed
-     */
     @TearDown(Level.Iteration)
     public void close() throws Exception {
         opened.close();
         directory.delete();
     }
 
-    /**
-     * Fills a log of ours, opened as in the README.
-     *
-     * @return its end
-     */
+    /** Uses the default configuration. */
     @Benchmark
     public long tidemark() {
         Log log = Log.open(directory.path());
@@ -84,12 +69,6 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
         return log.logEndOffset();
     }
 
-    /**
-     * Fills a log of Kafka's.
-     *
-     * @return its end
-     * @throws IOException if it cannot be written
-     */
     @Benchmark
     public long kafka() throws IOException {
         KafkaLog log = new KafkaLog(directory.path().resolve("kafka-0"), 1 << 30, true);
@@ -103,7 +82,6 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
         return log.log().logEndOffset();
     }
 
-    /** Fills a queue of Chronicle. */
     @Benchmark
     public void chronicle() {
         opened = FilledLogs.chronicle(directory.path(), batchRecords, valueBytes);

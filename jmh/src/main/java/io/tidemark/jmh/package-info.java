@@ -1,5 +1,7 @@
 /**
- * Benchmarks: one class per question.
+ * JMH benchmarks.
+ *
+ * <p>Internal: not part of the API.
  */
 @NullMarked
 package io.tidemark.jmh;

@@ -25,15 +25,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark broker}: runs a broker until a signal comes. */
+/** {@code tidemark broker}: runs a broker until it receives a signal. */
 @Command(
         name = "broker",
         description = {
-            "Runs a broker until it gets SIGTERM or Ctrl-C, then closes it cleanly.",
+            "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly.",
             "Prints one line when it is ready: ready broker=ID address=HOST:PORT data=DIR"
         })
 class BrokerCommand implements Callable<Integer> {
-    /** How the line begins that says that the broker serves. */
     private static final String READY = "ready broker=";
 
     private static final Duration GRACE = Duration.ofSeconds(30);
@@ -43,10 +42,10 @@ class BrokerCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Option(names = "--id", paramLabel = "ID", description = "The number of the broker, unique in the cluster.")
+    @Option(names = "--id", paramLabel = "ID", description = "The broker id, unique in the cluster.")
     private @Nullable Integer id;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "The broker's own folder; made if it is absent.")
+    @Option(names = "--data", paramLabel = "DIR", description = "The data directory; created if missing.")
     private @Nullable Path data;
 
     @Option(
@@ -66,43 +65,38 @@ class BrokerCommand implements Callable<Integer> {
     @Option(
             names = "--advertised-host",
             paramLabel = "HOST",
-            description = "The address that others connect to (default: that of --host).")
+            description = "The address that clients and other brokers connect to (default: --host).")
     private @Nullable String advertisedHost;
 
     @Option(names = "--port", paramLabel = "PORT", description = "The TCP port (default: the system chooses one).")
     private @Nullable Integer port;
 
-    @Option(names = "--rack", paramLabel = "NAME", description = "Where the broker stands; replicas are spread.")
+    @Option(names = "--rack", paramLabel = "NAME", description = "The broker's rack; replicas are spread across racks.")
     private @Nullable String rack;
 
     @Option(
             names = "--on-coordination-loss",
             paramLabel = "POLICY",
-            description = "What becomes of the partitions it leads while the coordination service cannot be reached:"
-                    + " STOP (default), or CONTINUE_ACKS_ALL, which all brokers must have.")
+            description = "How leaders behave while the coordination service is unreachable: STOP (default), or "
+                    + "CONTINUE_ACKS_ALL, which must be set on all brokers.")
     private @Nullable String onCoordinationLoss;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "A properties file with the same settings and more (broker.id, data.directory, ...);"
-                    + " options given here win over it.")
+            description = "A properties file of broker settings (broker.id, data.directory, ...); command-line "
+                    + "options override it.")
     private @Nullable Path config;
 
-    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "One setting as in the file of --config.")
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Set one configuration key; may be repeated.")
     private Map<String, String> settings = new LinkedHashMap<>();
 
     @Option(
             names = "--exit-with-parent",
             hidden = true,
-            description = "Close when standard input ends, as it does when the parent process is gone.")
+            description = "Shut down when standard input closes because the parent process has exited.")
     private boolean exitWithParent;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     BrokerCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -145,7 +139,7 @@ class BrokerCommand implements Callable<Integer> {
                 properties.load(new StringReader(new String(text, StandardCharsets.UTF_8)));
             } catch (IOException | IllegalArgumentException e) {
                 throw new CommandFailure(
-                        "the configuration is no properties file: file=" + config + ", cause=" + e.getMessage()
+                        "the configuration is not a valid properties file: file=" + config + ", cause=" + e.getMessage()
                                 + "; write one key=value per line",
                         e);
             }
@@ -176,7 +170,7 @@ class BrokerCommand implements Callable<Integer> {
         if (properties.getProperty(key) == null && spec != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "a setting is missing: give " + option + ", or put " + key + " into the file of --config");
+                    "missing setting: specify " + option + ", or set " + key + " in the --config file");
         }
     }
 }

@@ -27,7 +27,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The command {@code tidemark}. */
+/** Entry point of the {@code tidemark} command. */
 @Command(
         name = "tidemark",
         description = "A replicated, partitioned commit log: brokers, topics, records, log files, and a demo.",
@@ -35,12 +35,12 @@ import picocli.CommandLine.Spec;
         scope = ScopeType.INHERIT,
         versionProvider = VersionText.class,
         usageHelpAutoWidth = true,
-        footerHeading = "%nExit codes: 0 all is well, 1 it failed, 2 wrong usage.%n")
+        footerHeading = "%nExit codes: 0 success, 1 failure, 2 usage error.%n")
 public final class Tidemark implements Runnable {
-    /** The property that logback.xml reads: the least important level that is shown. */
+    /** The system property from which logback.xml reads the root level. */
     private static final String LOG_LEVEL = "tidemark.log.level";
 
-    /** Kept here, as the JDK forgets the level of a logger that nobody holds. */
+    /** A strong reference: the JDK loses the level of a logger that is garbage collected. */
     private static final Logger GRPC = Logger.getLogger("io.grpc");
 
     @Spec
@@ -54,27 +54,16 @@ public final class Tidemark implements Runnable {
 
     private Tidemark() {}
 
-    /**
-     * Runs a command and ends the process with its exit code.
-     *
-     * @param args the command and its arguments
-     */
     public static void main(String[] args) {
         if (System.getProperty(LOG_LEVEL) == null) {
             System.setProperty(LOG_LEVEL, args.length > 0 && args[0].equals("broker") ? "INFO" : "WARN");
         }
-        // It tells at INFO, past our log, that it found a socket of its liking.
+        // gRPC logs its choice of socket type at INFO, bypassing logback.
         GRPC.setLevel(Level.WARNING);
         System.exit(run(Terminal.standard(), args));
     }
 
-    /**
-     * Runs a command.
-     *
-     * @param terminal where it reads and writes
-     * @param args the command and its arguments
-     * @return the exit code
-     */
+    /** Runs a command and returns its exit code. */
     static int run(Terminal terminal, String... args) {
         Tidemark root = new Tidemark();
         CommandLine line = new CommandLine(root)
@@ -103,11 +92,10 @@ public final class Tidemark implements Runnable {
         return exitCode;
     }
 
-    /** Without a command there is nothing to do: explains that. */
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "a command is missing");
+            throw new ParameterException(spec.commandLine(), "missing command");
         }
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The commands on a cluster of one broker, as a user types them; and their errors. */
+/** Runs the cluster commands, with valid and invalid input, against one broker. */
 @Timeout(120)
 class ClusterCommandsTest {
     @TempDir
@@ -48,7 +48,6 @@ class ClusterCommandsTest {
         brokers.forEach(Broker::close);
     }
 
-    // Create, list, describe, produce, consume: what went in comes out.
     @Test
     void shouldCarryLinesFromProduceToConsume() {
         CommandRun created = on("topic", "create", "orders", "--partitions", "2");
@@ -75,7 +74,6 @@ class ClusterCommandsTest {
                 List.of("1", "2", "3"), consumed.outLines().stream().sorted().toList());
     }
 
-    // Headers and a codec: what went in comes out, as text and as JSON; the stored batches are compressed.
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
     void shouldCarryHeadersInCompressedBatches(String codec) {
@@ -110,7 +108,6 @@ class ClusterCommandsTest {
         assertTrue(dump.out().toLowerCase(Locale.ROOT).contains("=" + codec + " "), dump.describe());
     }
 
-    // What was produced is read back, in both kinds of output, and the topic is gone afterwards.
     @Test
     void shouldMeasureTheCluster() {
         CommandRun json = on("perf", "--seconds", "1", "--record-size", "50", "--json");
@@ -131,7 +128,6 @@ class ClusterCommandsTest {
         assertTrue(rejected.err().contains("acks=NONE (all or leader)"), rejected.describe());
     }
 
-    // A header without a key is refused before anything is sent.
     @Test
     void shouldRejectAHeaderWithoutAKey() {
         on("topic", "create", "parcels", "--partitions", "1");
@@ -140,9 +136,8 @@ class ClusterCommandsTest {
         assertTrue(rejected.err().contains("--header must be KEY=VALUE: header==v"), rejected.describe());
     }
 
-    // Offsets, partitions, positions.
     @Test
-    void shouldReadFromWhereItIsTold() {
+    void shouldConsumeFromTheGivenPosition() {
         on("topic", "create", "lines", "--partitions", "1");
         String input = String.join(
                 "\n", IntStream.range(0, 1000).mapToObj(i -> "line " + i).toList());
@@ -159,9 +154,8 @@ class ClusterCommandsTest {
         assertEquals("", end.out());
     }
 
-    // Brokers named by the user, a topic that is there already, more partitions.
     @Test
-    void shouldPlaceAndGrowTopicsAsTold() {
+    void shouldApplyAssignmentsAndAddPartitions() {
         CommandRun created = on("topic", "create", "placed", "--assignment", "1,1", "--min-isr", "1");
         assertEquals(List.of("created topic=placed partitions=2 replicationFactor=1"), created.outLines());
         CommandRun again = on("topic", "create", "placed", "--partitions", "7", "--if-not-exists");
@@ -184,12 +178,11 @@ class ClusterCommandsTest {
         assertOneLine(on("topic", "create", "far", "--assignment", "1", "--partitions", "2"), "leave the number out");
         CommandRun broken = on("topic", "create", "far", "--assignment", "1:x");
         assertEquals(2, broken.exitCode(), broken.describe());
-        assertTrue(broken.err().contains("'1:x' is no assignment"), broken.describe());
+        assertTrue(broken.err().contains("'1:x' is not a valid assignment"), broken.describe());
     }
 
-    // The durability of a topic is given at its creation, shown, and changed; what is sent is acknowledged.
     @Test
-    void shouldCreateATopicWhoseRecordsAreForced() {
+    void shouldCreateAnFsyncedTopic() {
         CommandRun created = on("topic", "create", "forced", "--partitions", "1", "--durability", "fsynced");
         assertEquals(List.of("created topic=forced partitions=1 replicationFactor=1"), created.outLines());
         CommandRun described = on("topic", "describe", "forced");
@@ -209,7 +202,6 @@ class ClusterCommandsTest {
         assertTrue(unknown.err().contains("expected one of [REPLICATED, FSYNCED]"), unknown.describe());
     }
 
-    // The configuration of a topic is given at its creation, changed, shown, and checked.
     @Test
     void shouldConfigureTopics() {
         on("topic", "create", "kept", "--partitions", "1", "--config", "retention.ms=60000");
@@ -231,7 +223,6 @@ class ClusterCommandsTest {
         assertEquals(2, on("topic", "alter", "kept").exitCode());
     }
 
-    // A topic goes, by name or by the id that is meant, and the name can be used again.
     @Test
     void shouldDeleteTopics() {
         on("topic", "create", "doomed", "--partitions", "2");
@@ -254,7 +245,6 @@ class ClusterCommandsTest {
         on("topic", "delete", "doomed");
     }
 
-    // Brokers, controller, and no partition that needs attention.
     @Test
     void shouldDescribeTheCluster() {
         on("topic", "create", "orders", "--partitions", "2");
@@ -278,7 +268,6 @@ class ClusterCommandsTest {
         assertTrue(json.out().contains("],\"offline\":[],"), json.describe());
     }
 
-    // Topics that are not there, are there already, or ask for too much.
     @Test
     void shouldExplainWhatTheClusterRejects() {
         on("topic", "create", "there", "--partitions", "1");
@@ -299,7 +288,6 @@ class ClusterCommandsTest {
         assertEquals(List.of("there"), on("topic", "list").outLines());
     }
 
-    // Nobody there; no address; no scheme.
     @Test
     void shouldExplainAClusterThatCannotBeReached() {
         assertOneLine(CommandRun.of("topic", "list", "--brokers", "127.0.0.1:1"), "127.0.0.1:1");
@@ -307,7 +295,6 @@ class ClusterCommandsTest {
         assertOneLine(CommandRun.of("topic", "list", "--coordination", "carrier-pigeon://x/y"), "carrier-pigeon");
     }
 
-    // A broker that cannot start says why, and leaves nothing half-made.
     @Test
     void shouldExplainWhyABrokerCannotStart() throws IOException {
         Path data = root.resolve("other");
@@ -324,7 +311,6 @@ class ClusterCommandsTest {
         assertOneLine(broker(data, "zk://127.0.0.1:1/x", "--set", "start.timeout.ms=2000"), "127.0.0.1:1");
     }
 
-    // Folders belong to one broker for ever.
     @Test
     void shouldRejectTheDirectoryOfAnotherBroker() {
         brokers.remove(0).close();
@@ -352,7 +338,6 @@ class ClusterCommandsTest {
         return CommandRun.withInput(input, all.toArray(String[]::new));
     }
 
-    // Moves of replicas and elections, as far as one broker goes: plans, refusals, and what is so already.
     @Test
     void shouldPlanAndRejectMovesOfReplicas() throws IOException {
         on("topic", "create", "orders", "--partitions", "2");
@@ -369,7 +354,8 @@ class ClusterCommandsTest {
                         + "{\"topic\":\"orders\",\"partition\":1,\"replicas\":[1]}]}");
         CommandRun rejected = on("topic", "reassign", "start", "--plan", file.toString(), "--wait", "5");
         assertEquals(1, rejected.exitCode(), rejected.describe());
-        assertTrue(rejected.err().startsWith("a new replica needs a running broker: partition=orders-0"), rejected.err());
+        assertTrue(
+                rejected.err().startsWith("a new replica needs a running broker: partition=orders-0"), rejected.err());
         assertEquals(
                 List.of("partitions=2 changed=0 refused=1", "moved=2 underWay=0"),
                 rejected.outLines(),
@@ -400,7 +386,7 @@ class ClusterCommandsTest {
 
         CommandRun careless = on("topic", "elect-unclean", "orders");
         assertEquals(2, careless.exitCode(), careless.describe());
-        assertTrue(careless.err().contains("say --accept-loss if that is meant"), careless.describe());
+        assertTrue(careless.err().contains("pass --accept-loss to confirm"), careless.describe());
         CommandRun unclean = on("topic", "elect-unclean", "orders", "--accept-loss");
         assertEquals(List.of("partitions=2 changed=0 refused=0"), unclean.outLines(), unclean.describe());
     }

@@ -11,20 +11,19 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every mistake of a user is answered by one line that says what, where and what to do, and by an exit code. */
+/** Each user error produces an exit code and one line with the problem, its location and a remedy. */
 class CommandErrorsTest {
     @TempDir
     Path directory = Path.of("");
 
-    // Wrong usage is 2, and the help is named.
     @Test
     void shouldExplainWrongUsage() {
-        assertUsage("tidemark: a command is missing; see 'tidemark --help'");
+        assertUsage("tidemark: missing command; see 'tidemark --help'");
         assertUsage(
-                "tidemark topic: a command is missing: create, list, describe, add-partitions, alter, delete, reassign,"
-                        + " elect-preferred or elect-unclean; see 'tidemark topic --help'",
+                "tidemark topic: missing command: create, list, describe, add-partitions, alter, "
+                        + "delete, reassign, elect-preferred or elect-unclean; see 'tidemark topic --help'",
                 "topic");
-        assertUsage("tidemark log: a command is missing: dump, verify or recover; see 'tidemark log --help'", "log");
+        assertUsage("tidemark log: missing command: dump, verify or recover; see 'tidemark log --help'", "log");
         assertUsage("tidemark: Unmatched argument at index 0: 'nonsense'; see 'tidemark --help'", "nonsense");
         assertUsage("tidemark demo: Unknown option: '--nonsense'; see 'tidemark demo --help'", "demo", "--nonsense");
         assertUsage(
@@ -40,8 +39,8 @@ class CommandErrorsTest {
                 "--record",
                 "x");
         assertUsage(
-                "tidemark broker: a setting is missing: give --data, or put data.directory into the file of --config;"
-                        + " see 'tidemark broker --help'",
+                "tidemark broker: missing setting: specify --data, or set data.directory in the "
+                        + "--config file; see 'tidemark broker --help'",
                 "broker",
                 "--id",
                 "1");
@@ -51,8 +50,8 @@ class CommandErrorsTest {
                 "--brokers",
                 "127.0.0.1:1");
         assertUsage(
-                "tidemark consume: an offset is one of a partition: from=17; name it with --partition;"
-                        + " see 'tidemark consume --help'",
+                "tidemark consume: an offset requires a partition: from=17; specify it with "
+                        + "--partition; see 'tidemark consume --help'",
                 "consume",
                 "--brokers",
                 "127.0.0.1:1",
@@ -71,9 +70,8 @@ class CommandErrorsTest {
                 "--from=-1");
     }
 
-    // One must say where the cluster is, and only once.
     @Test
-    void shouldAskForExactlyOneWayToTheCluster() {
+    void shouldRequireEitherBrokersOrCoordination() {
         for (String command : List.of("list", "describe", "create")) {
             List<String> args = command.equals("list") ? List.of() : List.of("name");
             CommandRun none = run("topic", command, args);
@@ -85,15 +83,13 @@ class CommandErrorsTest {
         assertTrue(both.err().contains("mutually exclusive"), both.describe());
     }
 
-    // All problems of the demo's options come at once.
     @Test
     void shouldListAllProblemsOfTheDemo() {
         assertUsage(
-                "tidemark demo: --brokers must lie between 1 and 9: brokers=0; --records must lie between 4000 and"
-                        + " 50000000: records=10; --record-size must lie between 32 and 60000: recordSize=5;"
-                        + " --coordination must be zk, etcd, local, or a URI such as zk://HOST:PORT/PATH:"
-                        + " coordination=x;"
-                        + " see 'tidemark demo --help'",
+                "tidemark demo: --brokers must be between 1 and 9: brokers=0; --records must be "
+                        + "between 4000 and 50000000: records=10; --record-size must be between 32 and 60000: "
+                        + "recordSize=5; --coordination must be zk, etcd, local, or a URI such as "
+                        + "zk://HOST:PORT/PATH: coordination=x; see 'tidemark demo --help'",
                 "demo",
                 "--brokers",
                 "0",
@@ -112,53 +108,52 @@ class CommandErrorsTest {
                 "follower");
     }
 
-    // Missing and unusable files: 1, and nothing is left behind.
     @Test
     void shouldExplainFilesThatCannotBeUsed() throws IOException {
         Path absent = directory.resolve("absent");
         assertFailure(
                 "tidemark demo: cannot read the input: file=" + absent
-                        + ", cause=no such file or folder; name a text file with --input",
+                        + ", cause=no such file or directory; specify a text file with --input",
                 "demo",
                 "--input",
                 absent.toString());
-        assertFailure("tidemark log dump: no such file or folder: path=" + absent, "log", "dump", absent.toString());
+        assertFailure("tidemark log dump: no such file or directory: path=" + absent, "log", "dump", absent.toString());
         assertFailure(
-                "tidemark log dump: no .log file in it or in its folders; name a broker's data folder: path=" + directory,
+                "tidemark log dump: no .log file in it or in its directories; specify a broker's data"
+                        + " directory: path=" + directory,
                 "log",
                 "dump",
                 directory.toString());
         assertFailure(
                 "tidemark broker: cannot read the configuration: file=" + absent
-                        + ", cause=no such file or folder; correct --config",
+                        + ", cause=no such file or directory; correct --config",
                 "broker",
                 "--config",
                 absent.toString());
         assertFailure(
                 "tidemark demo: cannot write the result: file=" + absent.resolve("r.json")
-                        + "; name a file in a writable folder with --json",
+                        + "; specify a file in a writable directory with --json",
                 "demo",
                 "--json",
                 absent.resolve("r.json").toString());
         Path full = Files.createDirectory(directory.resolve("full"));
         Files.writeString(full.resolve("something"), "x");
         assertFailure(
-                "tidemark demo: the folder is not empty: folder=" + full + "; name a new or empty folder",
+                "tidemark demo: the directory is not empty: folder=" + full + "; specify a new or empty directory",
                 "demo",
                 "--keep",
                 full.toString());
         Path file = full.resolve("something");
         assertFailure(
-                "tidemark demo: not a folder: path=" + file + "; name a new or empty folder",
+                "tidemark demo: not a directory: path=" + file + "; specify a new or empty directory",
                 "demo",
                 "--keep",
                 file.toString());
         assertEquals("x", Files.readString(file));
     }
 
-    // The broker's own checks come through as one line.
     @Test
-    void shouldPassOnWhatTheBrokerSaysOfItsConfiguration() throws IOException {
+    void shouldReportBrokerConfigurationErrors() throws IOException {
         Path config = Files.writeString(directory.resolve("b.properties"), "broker.id=1\nnonsense=2\nport=http\n");
         CommandRun run = CommandRun.of(
                 "broker",
@@ -175,16 +170,14 @@ class CommandErrorsTest {
         assertFalse(Files.exists(directory.resolve("d")));
     }
 
-    // Asked for, the stack trace comes after the line.
     @Test
     void shouldShowTheStackTraceOnlyOnRequest() {
-        CommandRun run =
-                CommandRun.of("log", "dump", "--debug", directory.resolve("absent").toString());
+        CommandRun run = CommandRun.of(
+                "log", "dump", "--debug", directory.resolve("absent").toString());
         assertEquals(1, run.exitCode());
         assertTrue(run.err().contains("\tat io.tidemark.tools.verify.LogDump.print"), run.describe());
     }
 
-    // Help and version go to standard output and are no failure.
     @Test
     void shouldHelp() {
         for (List<String> command : List.of(

@@ -7,13 +7,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/**
- * What a command did, run inside the test's process.
- *
- * @param exitCode its exit code
- * @param out what it wrote to standard output
- * @param err what it wrote to standard error
- */
+/** The exit code and output of a command run in the test's process. */
 public record CommandRun(int exitCode, String out, String err) {
     /** Runs a command without input. */
     public static CommandRun of(String... args) {
@@ -33,12 +27,11 @@ public record CommandRun(int exitCode, String out, String err) {
         return new CommandRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    /** The lines of standard output. */
     public List<String> outLines() {
         return out.lines().toList();
     }
 
-    /** Everything, for the message of a failed assertion. */
+    /** Formats the run for an assertion message. */
     public String describe() {
         return "exitCode=" + exitCode + "\n--- out\n" + out + "--- err\n" + err;
     }

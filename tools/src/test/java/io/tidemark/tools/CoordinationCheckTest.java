@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The self-test of a coordination service, on each back end, good and bad. */
+/** Runs {@code coordination check} against each back end. */
 @Timeout(300)
 class CoordinationCheckTest {
     private static final Duration START = Duration.ofSeconds(90);
@@ -69,12 +69,12 @@ class CoordinationCheckTest {
     }
 
     @Test
-    void shouldFindLocalGood() {
+    void shouldPassOnTheLocalStore() {
         assertAllIsWell(CommandRun.of("coordination", "check", "local:"));
         assertAllIsWell(CommandRun.of("coordination", "check", "local:" + root.resolve("store")));
     }
 
-    // A user of its own, whose nodes stay its own: another one is told what it may not do, and leaves nothing.
+    // Also checks that a second user is denied access and leaves no nodes.
     @Test
     void shouldCheckZooKeeperAndLeaveNothing() throws Exception {
         Path alice = Files.writeString(root.resolve("alice"), "user=alice\npassword=known-to-alice\n");
@@ -145,7 +145,7 @@ class CoordinationCheckTest {
         }
     }
 
-    // From now on etcd asks who is there: one may do all, one nothing, one gives a wrong password, one none.
+    // Enables authentication, then tries full access, no access, a wrong password and no credentials.
     private void assertUsersAreToldApart(String client, String uri) throws Exception {
         post(client + "/v3/auth/user/add", "{\"name\":\"root\",\"password\":\"known-to-root\"}");
         post(client + "/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
@@ -175,9 +175,8 @@ class CoordinationCheckTest {
         assertEquals(200, response.statusCode(), response.body());
     }
 
-    // Nobody is there: one line says so, the others that they were not tried.
     @Test
-    void shouldSayThatNobodyAnswers() {
+    void shouldReportAnUnreachableService() {
         for (String uri : List.of("zk://127.0.0.1:1/x", "etcd://127.0.0.1:1/x")) {
             CommandRun run = CommandRun.of("coordination", "check", uri, "--timeout", "2");
             assertEquals(1, run.exitCode(), run.describe());
@@ -190,7 +189,7 @@ class CoordinationCheckTest {
     }
 
     @Test
-    void shouldRejectWhatMakesNoSense() {
+    void shouldRejectInvalidOptions() {
         assertEquals(2, CommandRun.of("coordination").exitCode());
         assertEquals(2, CommandRun.of("coordination", "check").exitCode());
         assertEquals(

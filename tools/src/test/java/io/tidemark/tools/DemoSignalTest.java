@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A demo that is ended from outside leaves no process, and where it can, no folder. */
+/** A signalled demo leaves no processes and, except after SIGKILL, no directories. */
 @Timeout(180)
 class DemoSignalTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -36,7 +36,7 @@ class DemoSignalTest {
         children.forEach(ProcessHandle::destroyForcibly);
     }
 
-    // Ctrl-C in the middle of the sending, with four children.
+    // Interrupts the demo while it is sending and has four child processes.
     @Test
     void shouldLeaveNothingAfterCtrlC() throws Exception {
         ChildProcess running = startDemo();
@@ -48,10 +48,10 @@ class DemoSignalTest {
         assertEquals(0, exitCode);
         assertTrue(running.awaitEnd(TIMEOUT), running::tail);
         assertChildrenEnd();
-        assertEquals(List.of(), entries(root.resolve("tmp")), "folders must be removed");
+        assertEquals(List.of(), entries(root.resolve("tmp")), "directories must be removed");
     }
 
-    // Nobody can clean up after a SIGKILL, but the children notice that their parent is gone.
+    // SIGKILL prevents cleanup, but the children detect their parent's exit.
     @Test
     void shouldLeaveNoProcessAfterItsOwnSigkill() {
         ChildProcess running = startDemo();

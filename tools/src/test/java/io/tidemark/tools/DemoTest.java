@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The demo itself, with fewer records: real processes, real kills. */
+/** Runs a small demo with real processes and kills. */
 @Timeout(300)
 class DemoTest {
     private static final int RECORDS = 20_000;
@@ -34,8 +34,7 @@ class DemoTest {
     @TempDir
     Path root = Path.of("");
 
-    // Three brokers in processes of their own, a ZooKeeper server, a kill: every record is accounted for. Kafka's own
-    // classes read the folders that are left, without a complaint, and count the same records.
+    // Also checks that Kafka's classes read the resulting directories and count the same records.
     @ParameterizedTest
     @ValueSource(strings = {"leader", "follower", "controller", "all"})
     void shouldAccountForEveryRecordWhateverIsKilled(String kill) throws IOException {
@@ -70,7 +69,6 @@ class DemoTest {
         checkDirectories(keep);
     }
 
-    // The same around an etcd of the run's own: nothing but the option differs.
     @Test
     void shouldRunOnEtcd() {
         CommandRun run = CommandRun.of(
@@ -80,7 +78,6 @@ class DemoTest {
         assertTrue(run.out().endsWith("result: OK" + System.lineSeparator()), run.describe());
     }
 
-    // The same in one process, around a store in memory; the kill is an abrupt stop.
     @ParameterizedTest
     @EnumSource(
             value = io.tidemark.tools.demo.KillMode.class,
@@ -139,7 +136,7 @@ class DemoTest {
                     }
                     validBytes += batch.sizeInBytes();
                 }
-                assertEquals(Files.size(segment), validBytes, "bytes behind the last batch of " + segment);
+                assertEquals(Files.size(segment), validBytes, "bytes after the last batch of " + segment);
             }
         }
         return records;
@@ -153,7 +150,6 @@ class DemoTest {
         }
     }
 
-    // In a service of the user's, the demo keeps to a path of its own and removes it.
     @Test
     void shouldLeaveNothingInTheServiceOfTheUser() throws Exception {
         ChildProcess server = ChildProcess.start(new ChildProcess.Command(
@@ -183,17 +179,16 @@ class DemoTest {
         }
     }
 
-    // A temporary folder is gone afterwards, also when the run could not begin.
     @Test
-    void shouldLeaveNothingWhenTheServiceDoesNotAnswer() {
+    void shouldCleanUpWhenTheServiceIsUnreachable() {
         CommandRun run = CommandRun.of("demo", "--coordination", "zk://127.0.0.1:1/nobody", "--records", "5000");
 
         assertEquals(1, run.exitCode(), run.describe());
         assertTrue(
-                run.err().contains("tidemark demo: the coordination service does not answer: uri=zk://127.0.0.1:1/"),
+                run.err().contains("tidemark demo: the coordination service is unavailable: uri=zk://127.0.0.1:1/"),
                 run.describe());
         assertFalse(run.err().contains("\tat "), run.describe());
-        Matcher directory = Pattern.compile("folder (\\S+),").matcher(run.err());
+        Matcher directory = Pattern.compile("directory (\\S+),").matcher(run.err());
         assertTrue(directory.find(), run.describe());
         assertFalse(Files.exists(Path.of(directory.group(1))), run.describe());
     }

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Fail-overs of many partitions at once, among brokers that are processes of their own. */
+/** Fails over many partitions at once between broker processes. */
 @Timeout(300)
 class DrillTest {
-    // C-08: the leaderships of a dead broker move long before its session ends, also when it was the controller, and
-    // the drill fails if that takes more calls of the coordination service than there are changes.
+    // C-08: leadership moves long before a dead broker's session expires, even if it was the controller, with a number
+    // of coordination requests proportional to the changes.
     @Test
     void shouldMoveThePartitionsOfADeadBrokerInOnePass() {
         CommandRun run = CommandRun.of(

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.tools.DumpLogSegments;
 
-/** Kafka's own dump tool, in a process of its own since it prints to the standard streams and may end the process. */
+/** Runs Kafka's dump tool in a child process, because it prints to the standard streams and may exit. */
 final class KafkaDump {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     /** A snapshot of a log without idempotent producers. */
@@ -22,10 +22,7 @@ final class KafkaDump {
 
     private KafkaDump() {}
 
-    /**
-     * Lets the tool read segments, check each entry of their indexes against them, and read the snapshots of producers
-     * beside them; it must not complain.
-     */
+    /** Asserts that the tool accepts the segments, their indexes and the producer snapshots. */
     static void assertReadable(List<Path> segments) throws IOException {
         List<Path> snapshots = snapshotsBeside(segments);
         Path output = Files.createTempFile("kafka-dump", ".txt");

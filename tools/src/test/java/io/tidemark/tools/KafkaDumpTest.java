@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's dump tool finds nothing wrong with logs that were made shorter, at their end or at their beginning. */
+/** Kafka's dump tool accepts logs after truncation and retention. */
 class KafkaDumpTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(10_000)
@@ -37,7 +37,7 @@ class KafkaDumpTest {
             }
             log.append(builder.buffer(), 0, builder.build(7, (short) 1, 3 * i), leaderEpoch);
         }
-        // As a broker leaves what it knows of the producer.
+        // Write a producer snapshot, as a broker does.
         long end = log.logEndOffset();
         log.producers()
                 .scheduleSnapshot(end, into -> into.onBatch(7, (short) 1, 297, end - 3, end, 1_700_000_000_000L));

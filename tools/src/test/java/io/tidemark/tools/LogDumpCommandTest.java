@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The output of {@code log dump}, line by line: people and scripts read it. */
+/** Checks the exact output of {@code log dump}, which scripts may parse. */
 class LogDumpCommandTest {
     @TempDir
     Path root = Path.of("");
@@ -87,7 +87,7 @@ class LogDumpCommandTest {
                 run.outLines());
     }
 
-    // A folder that a log wrote and closed: headers, codecs, a tombstone, the time of the append, marks, both indexes.
+    // Covers headers, codecs, a tombstone, log append time, markers and both indexes.
     @Test
     void shouldShowEverythingThatABatchCanHold() throws IOException {
         Path store = root.resolve("store");
@@ -162,7 +162,6 @@ class LogDumpCommandTest {
         KafkaDump.assertReadable(segments);
     }
 
-    // One index alone, and one that is damaged.
     @Test
     void shouldShowAnIndexFile() throws IOException {
         Path index = Files.write(partition.resolve("00000000000000000007.timeindex"), new byte[] {
@@ -182,7 +181,6 @@ class LogDumpCommandTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    // A data folder: each partition in it, and a total for each.
     @Test
     void shouldShowAllPartitionsOfADataDirectory() throws IOException {
         TestSegment.at(0).batch(0, "x").write(root.resolve("orders-1"), 0);
@@ -200,9 +198,8 @@ class LogDumpCommandTest {
                 totals);
     }
 
-    // What is good is shown, then the damage is reported.
     @Test
-    void shouldFailAtDamage() throws IOException {
+    void shouldFailAtCorruption() throws IOException {
         byte[] bytes = TestSegment.at(0).batch(0, "good").batch(0, "bad").toBytes();
         bytes[bytes.length - 2] ^= 1;
         Files.write(first, bytes);
@@ -217,7 +214,6 @@ class LogDumpCommandTest {
         assertEquals(1, run.err().lines().count());
     }
 
-    // A file of another kind is named as what it is, not taken for a damaged segment.
     @Test
     void shouldRejectOtherFiles() throws IOException {
         Path other = Files.writeString(first.resolveSibling("partition.metadata"), "version: 0\n");

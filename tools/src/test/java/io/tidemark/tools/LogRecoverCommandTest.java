@@ -19,14 +19,14 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code log recover} does and says: operators and scripts rely on its lines and exit codes. */
+/** Checks the effects, output and exit codes of {@code log recover}. */
 class LogRecoverCommandTest {
     private static final String SEGMENT = "00000000000000000000.log";
 
     @TempDir
     Path root = Path.of("");
 
-    /** Two partitions as a killed process leaves them; the recovery points say that all of it was forced. */
+    /** Simulates a crash with two partitions whose recovery points cover all records. */
     private void kill() {
         LogStore store = LogStore.open(
                 root, LogStoreConfig.builder().checkpointInterval(Duration.ZERO).build());
@@ -44,7 +44,6 @@ class LogRecoverCommandTest {
         return Files.size(root.resolve("orders-0").resolve(SEGMENT));
     }
 
-    // The dry run says what the recovery then does; after it there is nothing left to do.
     @Test
     void shouldRecoverWhatTheDryRunAnnounced() throws IOException {
         kill();
@@ -68,9 +67,8 @@ class LogRecoverCommandTest {
         assertEquals(0, again.exitCode());
     }
 
-    // Damage is named with its file, left as it is, and makes the command fail; the other log is recovered.
     @Test
-    void shouldReportDamageAndRecoverTheRest() throws IOException {
+    void shouldReportCorruptionAndRecoverTheRest() throws IOException {
         kill();
         Path file = root.resolve("orders-1").resolve(SEGMENT);
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
@@ -89,7 +87,6 @@ class LogRecoverCommandTest {
         assertEquals(size, Files.size(file));
     }
 
-    // A log that lost a file after a clean stop is damaged, whoever asks and however often.
     @Test
     void shouldReportALogThatLostFilesEachTime() throws IOException {
         kill();
@@ -105,19 +102,17 @@ class LogRecoverCommandTest {
         }
     }
 
-    // What is no data folder is refused, and not made one.
     @Test
-    void shouldRejectWhatIsNoDataDirectory() {
+    void shouldRequireADataDirectory() {
         Path missing = root.resolve("missing");
 
         CommandRun run = CommandRun.of("log", "recover", missing.toString());
 
         assertEquals(1, run.exitCode(), run.describe());
-        assertTrue(run.err().startsWith("tidemark log recover: no data folder: path=" + missing), run.describe());
+        assertTrue(run.err().startsWith("tidemark log recover: not a data directory: path=" + missing), run.describe());
         assertFalse(Files.exists(missing));
     }
 
-    // A folder that a broker uses is left alone.
     @Test
     void shouldRejectADirectoryInUse() {
         try (LogStore store = LogStore.open(root, LogStoreConfig.defaults())) {

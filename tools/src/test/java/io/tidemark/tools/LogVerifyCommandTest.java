@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code log verify} finds each kind of damage that is planted into a healthy folder, and nothing in a healthy one. */
+/** {@code log verify} reports each kind of injected corruption, and nothing in a healthy directory. */
 class LogVerifyCommandTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition MORE_ORDERS = new TopicPartition("orders", 1);
@@ -49,7 +49,6 @@ class LogVerifyCommandTest {
     private Path data = Path.of("");
     private Path orders = Path.of("");
 
-    /** Does something to a file. */
     @FunctionalInterface
     private interface Corruption {
         void to(Path file) throws IOException;
@@ -93,16 +92,16 @@ class LogVerifyCommandTest {
     }
 
     private void assertFound(String file, String what, Corruption corruption) throws IOException {
-        Path copy = root.resolve("damaged");
+        Path copy = root.resolve("corrupt");
         copy(data, copy);
-        Path damaged = copy.resolve(file);
-        corruption.to(damaged);
+        Path corrupt = copy.resolve(file);
+        corruption.to(corrupt);
         CommandRun run = verify(copy);
         assertEquals(1, run.exitCode(), what + "\n" + run.describe());
         assertTrue(
-                run.outLines().stream().anyMatch(line -> line.startsWith("file=" + damaged) && line.contains(what)),
+                run.outLines().stream().anyMatch(line -> line.startsWith("file=" + corrupt) && line.contains(what)),
                 what + "\n" + run.describe());
-        assertTrue(run.err().startsWith("tidemark log verify: something is wrong: findings="), run.describe());
+        assertTrue(run.err().startsWith("tidemark log verify: verification failed: findings="), run.describe());
         assertTrue(run.outLines().stream().allMatch(line -> line.contains("; ") && line.contains(" position=")));
         deleteAll(copy);
     }
@@ -224,7 +223,7 @@ class LogVerifyCommandTest {
         assertSilent(data);
     }
 
-    // A killed process leaves zeros behind the last batch and no current indexes: the next start sees to that.
+    // Trailing zeros and stale indexes are normal after a crash.
     @Test
     void shouldBeSilentAboutAKilledProcess() throws IOException {
         Path killed = root.resolve("killed");
@@ -241,15 +240,15 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindCorruptBatches() throws IOException {
         assertFound(segment(1, ".log"), "batch checksum mismatch", flip(100));
-        assertFound(segment(-1, ".log"), "damage: no batch where one should begin", cutBy(5));
-        assertFound(segment(-1, ".log"), "damage: no batch where one should begin", inSecondBatch(8, new byte[] {9}));
-        assertFound(segment(0, ".log"), "unused zeros behind the last batch", file -> {
+        assertFound(segment(-1, ".log"), "corruption: invalid batch header", cutBy(5));
+        assertFound(segment(-1, ".log"), "corruption: invalid batch header", inSecondBatch(8, new byte[] {9}));
+        assertFound(segment(0, ".log"), "unused zeros after the last batch", file -> {
             byte[] content = Files.readAllBytes(file);
             Files.write(file, Arrays.copyOf(content, content.length + 500));
         });
     }
 
-    // The checksum is right and what it covers is wrong: a time, a number of records, a record, bytes of no codec.
+    // The checksum is valid, but the timestamp, record count, record or compressed data is not.
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldFindWrongRecordsOfEveryCodec(Compression compression) {
@@ -263,7 +262,7 @@ class LogVerifyCommandTest {
         Path packed = root.resolve("packed");
         List<Long> positions = new ArrayList<>();
         try (Log log = Log.open(packed, LogConfig.defaults())) {
-            // As a follower, which leaves the look at the records to its leader.
+            // Append as a follower, which does not validate records.
             for (byte[] batch : List.of(
                     good,
                     changed(good, 42, 9),
@@ -278,11 +277,11 @@ class LogVerifyCommandTest {
         CommandRun run = verify(packed);
         assertEquals(3, run.outLines().size(), run.describe());
         List<String> problems = List.of(
-                "batch says another greatest timestamp than its records: baseOffset=3, maxTimestamp=",
-                "a record ends behind its batch: record=3",
+                "batch maximum timestamp does not match its records: baseOffset=3, maxTimestamp=",
+                "a record extends past its batch: record=3",
                 compression == Compression.NONE
-                        ? "a record ends behind its batch: record=0, length=2147483647"
-                        : "the records cannot be opened: records cannot be decompressed: field=records, codec="
+                        ? "a record extends past its batch: record=0, length=2147483647"
+                        : "cannot decode the records: records cannot be decompressed: field=records, codec="
                                 + compression.label());
         for (int i = 0; i < 3; i++) {
             String line = run.outLines().get(i);
@@ -290,7 +289,7 @@ class LogVerifyCommandTest {
         }
     }
 
-    /** A copy of a batch with other bytes at a place, and the checksum made right again. */
+    /** Returns a modified copy of a batch with a recomputed checksum. */
     private static byte[] changed(byte[] batch, int position, int... bytes) {
         byte[] copy = batch.clone();
         for (int i = 0; i < bytes.length; i++) {
@@ -302,9 +301,8 @@ class LogVerifyCommandTest {
         return copy;
     }
 
-    // All of the damage is found, not only the first.
     @Test
-    void shouldGoOnBehindACorruptBatch() throws IOException {
+    void shouldContinueAfterACorruptBatch() throws IOException {
         change(80, 1, 2, 3).to(data.resolve(segment(0, ".log")));
         flip(100).to(data.resolve(segment(2, ".log")));
         flip(8).to(data.resolve(segment(2, ".index")));
@@ -318,16 +316,16 @@ class LogVerifyCommandTest {
         assertSilent(data);
         Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\norders 0 50\n");
         assertFound(segment(-1, ".log"), "torn tail: ", cutBy(5));
-        assertFound(segment(-1, ".log"), "the next start cuts it", cutBy(5));
+        assertFound(segment(-1, ".log"), "the next start truncates it", cutBy(5));
         assertFound(segment(0, ".log"), "fetch the log again", flip(100));
     }
 
     @Test
     void shouldFindWrongOffsets() throws IOException {
         assertFound(segment(1, ".log"), "offsets overlap", inSecondBatch(0, bytes(0)));
-        assertFound(segment(0, ".log"), "offsets are missing in front of the batch", inSecondBatch(0, bytes(9)));
+        assertFound(segment(0, ".log"), "offsets are missing before the batch", inSecondBatch(0, bytes(9)));
         assertFound(segment(0, ".log"), "reaches into the next segment", inSecondBatch(0, bytes(1L << 40)));
-        assertFound(segment(2, ".log"), "offsets are missing in front of the segment", file -> {
+        assertFound(segment(2, ".log"), "offsets are missing before the segment", file -> {
             String before = segment(1, ".log");
             Files.delete(file.resolveSibling(Path.of("..", before)));
         });
@@ -335,8 +333,8 @@ class LogVerifyCommandTest {
 
     @Test
     void shouldFindWrongEpochs() throws IOException {
-        assertFound(segment(2, ".log"), "leader epochs go back", inSecondBatch(12, new byte[4]));
-        assertFound("orders-0/leader-epoch-checkpoint", "an epoch begins elsewhere", replace("1 50", "1 51"));
+        assertFound(segment(2, ".log"), "leader epochs decrease", inSecondBatch(12, new byte[4]));
+        assertFound("orders-0/leader-epoch-checkpoint", "epoch start offset mismatch", replace("1 50", "1 51"));
         assertFound(
                 "orders-0/leader-epoch-checkpoint",
                 "an epoch of the batches has no entry",
@@ -345,7 +343,7 @@ class LogVerifyCommandTest {
                 "orders-0/leader-epoch-checkpoint",
                 "no batch has the epoch",
                 file -> Files.writeString(file, "0\n4\n0 0\n1 50\n2 100\n3 110\n"));
-        assertFound("orders-0/leader-epoch-checkpoint", "epochs do not grow", replace("1 50", "3 50"));
+        assertFound("orders-0/leader-epoch-checkpoint", "epochs are not increasing", replace("1 50", "3 50"));
         assertFound("orders-0/leader-epoch-checkpoint", "cannot be read", replace("3\n", "4\n"));
         assertFound("orders-0/leader-epoch-checkpoint", "is missing", Files::delete);
     }
@@ -353,13 +351,13 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindWrongIndexes() throws IOException {
         assertFound(segment(1, ".index"), "no batch ends with the offset of the entry", change(3, 0));
-        assertFound(segment(1, ".index"), "no batch begins where the entry says", flip(7));
+        assertFound(segment(1, ".index"), "no batch starts at the entry's position", flip(7));
         assertFound(segment(1, ".index"), "index ends within an entry", cutBy(3));
-        assertFound(segment(1, ".index"), "do not grow", file -> {
+        assertFound(segment(1, ".index"), "are not increasing", file -> {
             byte[] content = Files.readAllBytes(file);
             Files.write(file, Arrays.copyOf(content, content.length + 8));
         });
-        assertFound(segment(1, ".index"), "entry lies behind the last batch", file -> {
+        assertFound(segment(1, ".index"), "entry points past the last batch", file -> {
             byte[] content = Files.readAllBytes(file);
             byte[] more = Arrays.copyOf(content, content.length + 8);
             ByteBuffer.wrap(more).putInt(content.length, 5000).putInt(content.length + 4, 1 << 20);
@@ -374,9 +372,9 @@ class LogVerifyCommandTest {
         assertFound("orders-0/leader-epoch-checkpoint.tmp", "left-over", Files::createFile);
         assertFound("orders-0/00000000000000000777.index", "index without a segment", Files::createFile);
         assertFound("orders-0/notes.txt", "foreign file", Files::createFile);
-        assertFound("orders-0/folder", "foreign folder", Files::createDirectory);
+        assertFound("orders-0/folder", "foreign directory", Files::createDirectory);
         assertFound("notes.txt", "foreign file", Files::createFile);
-        assertFound("some folder", "foreign folder", Files::createDirectory);
+        assertFound("some directory", "foreign directory", Files::createDirectory);
         assertFound("meta.properties.tmp", "left-over", Files::createFile);
     }
 
@@ -385,20 +383,20 @@ class LogVerifyCommandTest {
         assertFound("recovery-point-offset-checkpoint", "beyond the end", replace("orders 0 120", "orders 0 121"));
         assertFound(
                 "recovery-point-offset-checkpoint", "is not the end of a log", replace("orders 0 120", "orders 0 9"));
-        assertFound("tidemark.recovery-points", "checkpoint is damaged", replace("orders 0 120", "orders 0 9"));
+        assertFound("tidemark.recovery-points", "checkpoint is corrupt", replace("orders 0 120", "orders 0 9"));
         assertFound(
                 "tidemark.recovery-points",
-                "are not those of recovery-point-offset-checkpoint",
+                "do not match recovery-point-offset-checkpoint",
                 file -> seal(file, "0\n1\norders 0 119\n"));
         assertFound("replication-offset-checkpoint", "beyond the end", replace("orders 0 100", "orders 0 121"));
-        assertFound("replication-offset-checkpoint", "checkpoint is damaged", replace("orders 0", "orders x"));
+        assertFound("replication-offset-checkpoint", "checkpoint is corrupt", replace("orders 0", "orders x"));
         assertFound(
                 "replication-offset-checkpoint",
-                "position=4: checkpoint is damaged: no entry of a checkpoint: field=offset",
+                "position=4: checkpoint is corrupt: invalid checkpoint entry: field=offset",
                 replace("orders 1 1", "orders 1 -1"));
         assertFound("replication-offset-checkpoint", "field=entries", replace("3\n", "4\n"));
         assertFound("replication-offset-checkpoint", "field=version", replace("0\n3", "1\n3"));
-        assertFound("replication-offset-checkpoint", "names a log twice", replace("orders 1", "orders 0"));
+        assertFound("replication-offset-checkpoint", "lists a log twice", replace("orders 1", "orders 0"));
     }
 
     private void deleteRecords() {
@@ -409,23 +407,23 @@ class LogVerifyCommandTest {
         assertSilent(data);
     }
 
-    // Only the file with the checksum is believed; Kafka's says the same after a clean stop.
+    // The checksummed file is authoritative; Kafka's must match it after a clean shutdown.
     @Test
     void shouldFindWrongLogStarts() throws IOException {
         deleteRecords();
         assertFound(
                 "tidemark.log-starts",
-                "position=15: checkpoint is damaged: checksum mismatch: field=crc32c",
+                "position=15: checkpoint is corrupt: checksum mismatch: field=crc32c",
                 replace("orders 0 7", "orders 0 8"));
         assertFound("tidemark.log-starts", "field=crc32c", replace("crc32c", "crc"));
         assertFound("tidemark.log-starts", "field=topic", file -> seal(file, "0\n1\n/ 0 7\n"));
-        assertFound("tidemark.log-starts", "names a log twice", file -> seal(file, "0\n2\norders 0 7\norders 0 8\n"));
+        assertFound("tidemark.log-starts", "lists a log twice", file -> seal(file, "0\n2\norders 0 7\norders 0 8\n"));
         assertFound("tidemark.log-starts", "log start is beyond the end", file -> seal(file, "0\n1\norders 0 121\n"));
-        assertFound("log-start-offset-checkpoint", "are not those of tidemark.log-starts", replace("0 7", "0 8"));
+        assertFound("log-start-offset-checkpoint", "do not match tidemark.log-starts", replace("0 7", "0 8"));
         assertFound("log-start-offset-checkpoint", "field=partition", replace("orders 0", "orders x"));
     }
 
-    // A log start that is believed in Kafka's file, where Tidemark never used the folder.
+    // Kafka's checkpoint is authoritative if Tidemark has never used the directory.
     @Test
     void shouldFindAWrongLogStartOfKafka() throws IOException {
         assertFound("log-start-offset-checkpoint", "log start is beyond the end", file -> {
@@ -434,40 +432,40 @@ class LogVerifyCommandTest {
         });
     }
 
-    // The summary proves the time index: whatever it says is compared with the batches, field by field.
+    // The summary validates the time index, so each field is compared with the batches.
     @Test
     void shouldFindWrongSummaries() throws IOException {
-        assertFound(segment(1, ".summary"), "another size than any", cutBy(1));
+        assertFound(segment(1, ".summary"), "the wrong size", cutBy(1));
         assertFound(segment(1, ".summary"), "position=36: summary checksum mismatch: field=crc", flip(20));
-        assertFound(segment(1, ".summary"), "position=0: summary is of no known version: field=version", summary(3, 2));
+        assertFound(segment(1, ".summary"), "position=0: summary has an unknown version: field=version", summary(3, 2));
         assertFound(
                 segment(1, ".summary"),
-                "position=4: summary says other than the segment: field=sizeBytes",
+                "position=4: summary does not match the segment: field=sizeBytes",
                 summary(7, 1));
         assertFound(
                 segment(1, ".summary"),
-                "position=8: summary says other than the segment: field=lastPosition",
+                "position=8: summary does not match the segment: field=lastPosition",
                 summary(11, 1));
         assertFound(
                 segment(1, ".summary"),
-                "position=12: summary says other than the segment: field=lastCrc",
+                "position=12: summary does not match the segment: field=lastCrc",
                 summary(15, 1));
         assertFound(
                 segment(1, ".summary"),
-                "position=16: summary says other than the segment: field=lastOffset",
+                "position=16: summary does not match the segment: field=lastOffset",
                 summary(23, 0));
         assertFound(
                 segment(1, ".summary"),
-                "position=24: summary says other than the segment: field=maxTimestamp",
+                "position=24: summary does not match the segment: field=maxTimestamp",
                 summary(31, 1));
         assertFound(
                 segment(1, ".summary"),
-                "position=32: summary says other than the segment: field=timeIndexCrc",
+                "position=32: summary does not match the segment: field=timeIndexCrc",
                 summary(35, 1));
         assertFound("orders-0/00000000000000000777.summary", "summary without a segment", Files::createFile);
     }
 
-    /** Changes a byte of a summary and makes its checksum right again. */
+    /** Changes one byte of a summary and recomputes its checksum. */
     private static Corruption summary(int position, int value) {
         return file -> {
             byte[] content = Files.readAllBytes(file);
@@ -484,26 +482,26 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindWrongTimeIndexes() throws IOException {
         assertFound(segment(1, ".timeindex"), "time index ends within an entry", cutBy(3));
-        assertFound(segment(1, ".timeindex"), "the greatest timestamp has no entry", cutBy(12));
-        assertFound(segment(1, ".timeindex"), "entry has another timestamp", flip(7));
+        assertFound(segment(1, ".timeindex"), "the maximum timestamp has no entry", cutBy(12));
+        assertFound(segment(1, ".timeindex"), "entry timestamp does not match", flip(7));
         assertFound(segment(1, ".timeindex"), "is missing", Files::delete);
     }
 
     @Test
     void shouldFindWrongMarks() throws IOException {
         assertFound(
-                "orders-0/tidemark.failed", "a write or force of the log failed, yet it was closed", Files::createFile);
-        assertFound("orders-0/tidemark.missing", "smaller than it had been closed, and refused", Files::createFile);
+                "orders-0/tidemark.failed", "a write or fsync of the log failed, yet it was closed", Files::createFile);
+        assertFound("orders-0/tidemark.missing", "smaller than at its last close, and was rejected", Files::createFile);
         String first = Path.of(segment(0, ".log")).getFileName().toString();
         assertFound("orders-0", "the log is smaller than when it was closed", log -> Files.delete(log.resolve(first)));
         assertFound("orders-0/tidemark.failed", "is not empty", file -> Files.writeString(file, "x"));
         assertFound("orders-0/tidemark.recovered", "field=crc32c", file -> Files.writeString(file, "version=1\n"));
         assertFound(
                 "orders-0/tidemark.recovered",
-                "position=10: mark of a recovery is damaged: field=bootId",
+                "position=10: recovery marker is corrupt: field=bootId",
                 file -> seal(file, "version=1\nbootId=\nmountId=x\n"));
         String mark = segment(-1, ".truncated");
-        assertFound(mark, "mark of a truncation is damaged: checksum mismatch", file -> {
+        assertFound(mark, "truncation marker is corrupt: checksum mismatch", file -> {
             seal(file, "version=1\nendOffset=120\nsizeBytes=1\n");
             flip(21).to(file);
         });
@@ -511,9 +509,9 @@ class LogVerifyCommandTest {
         assertFound(mark, "field=sizeBytes", file -> seal(file, "version=1\nendOffset=120\n"));
     }
 
-    // What a machine that stops leaves of a mark that is never forced.
+    // The marker is not fsynced, so a power failure can lose its content.
     @Test
-    void shouldBeSilentAboutALostMarkOfARecovery() throws IOException {
+    void shouldAcceptAZeroedRecoveryMarker() throws IOException {
         Path mark = orders.resolve("tidemark.recovered");
         Files.writeString(mark, "");
         assertSilent(data);
@@ -521,7 +519,7 @@ class LogVerifyCommandTest {
         assertSilent(data);
     }
 
-    // A missing last segment shows by the recovery point, a missing first one by the log start.
+    // The recovery point reveals a missing last segment, and the log start offset a missing first one.
     @Test
     void shouldFindMissingSegments() throws IOException {
         String last = segment(-1, ".log");
@@ -535,7 +533,7 @@ class LogVerifyCommandTest {
             Files.delete(file.resolveSibling(first));
         });
         assertFound("users-0", "holds no segment", file -> Files.delete(file.resolve("00000000000000000000.log")));
-        assertFound("users-0", "the folder of a log is missing", LogVerifyCommandTest::deleteUnchecked);
+        assertFound("users-0", "a log directory is missing", LogVerifyCommandTest::deleteUnchecked);
     }
 
     private static void deleteUnchecked(Path directory) {
@@ -549,28 +547,27 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindWrongIdentities() throws IOException {
         assertFound("meta.properties", "is missing", Files::delete);
-        assertFound("meta.properties", "identity is damaged", replace("directory.id=", "directory.id=x"));
-        assertFound("meta.properties", "identity is damaged", replace("cluster.id=", "cluster="));
+        assertFound("meta.properties", "identity is corrupt", replace("directory.id=", "directory.id=x"));
+        assertFound("meta.properties", "identity is corrupt", replace("cluster.id=", "cluster="));
         assertFound("tidemark.properties", "checksum mismatch", replace("incarnation=3", "incarnation=4"));
-        assertFound(
-                "tidemark.properties", "state of the folder is impossible", state("incarnation=3", "incarnation=2"));
+        assertFound("tidemark.properties", "directory state is invalid", state("incarnation=3", "incarnation=2"));
         assertFound("tidemark.properties", "field=lossPossible, it is missing", state("lossPossible", "possible"));
         assertFound(
                 "tidemark.properties", "field=machineEnded, stored=no", state("machineEnded=false", "machineEnded=no"));
         assertFound("tidemark.properties", "field=controllerEpoch", state("controllerEpoch=-1", "controllerEpoch=x"));
-        assertFound("meta.properties", "position=10: identity is damaged: field=cluster.id", replace("cluster-a", " "));
+        assertFound("meta.properties", "position=10: identity is corrupt: field=cluster.id", replace("cluster-a", " "));
         assertFound("meta.properties", "field=node.id, stored=-1", replace("node.id=1", "node.id=-1"));
         assertFound("meta.properties", "field=version", replace("version=1", "version=7"));
-        assertFound("tidemark.clean-stop", "marker of a clean stop is damaged", flip(3));
+        assertFound("tidemark.clean-stop", "clean shutdown marker is corrupt", flip(3));
         assertFound(
                 "tidemark.clean-stop",
-                "position=10: marker of a clean stop is not believed: field=incarnation, stored=2",
+                "position=10: clean shutdown marker is invalid: field=incarnation, stored=2",
                 file -> seal(file, "version=1\nincarnation=2\n"));
         assertFound(
                 "tidemark.clean-stop",
-                "position=24: marker of a clean stop names a log that is not there: field=unrecovered",
+                "position=24: clean shutdown marker lists a missing log: field=unrecovered",
                 file -> seal(file, "version=1\nincarnation=3\nunrecovered=orders-9\n"));
-        assertFound("orders-1/partition.metadata", "names no topic id", replace("topic_id", "topic"));
+        assertFound("orders-1/partition.metadata", "contains no topic id", replace("topic_id", "topic"));
         assertFound("orders-1/partition.metadata", "is missing", Files::delete);
         assertFound(
                 "orders-1/partition.metadata",
@@ -581,7 +578,7 @@ class LogVerifyCommandTest {
                         java.nio.file.StandardCopyOption.REPLACE_EXISTING));
     }
 
-    // What later versions added: the broker would refuse such a file, or not believe the marker.
+    // Invalid optional fields make the broker reject the file or ignore the marker.
     @Test
     void shouldFindAnImpossibleIncarnation() throws IOException {
         String file = "tidemark.properties";
@@ -596,12 +593,11 @@ class LogVerifyCommandTest {
         assertFound("tidemark.clean-stop", "field=run, stored=-1, expected=that of", state("run=", "x="));
     }
 
-    // Batches in front of a hole are as good as those behind it, where the user says so.
     @Test
     void shouldAllowGapsWhenAsked() throws IOException {
         TestSegment.at(0).batch(0, "a").skipTo(7).batch(0, "b").write(root.resolve("copied-0"), 0);
         CommandRun strict = verify(root.resolve("copied-0"));
-        assertTrue(strict.out().contains("offsets are missing in front of the batch: from=1, to=7"), strict.describe());
+        assertTrue(strict.out().contains("offsets are missing before the batch: from=1, to=7"), strict.describe());
         CommandRun lenient = verify(root.resolve("copied-0"), "--allow-gaps");
         assertTrue(!lenient.out().contains("offsets are missing"), lenient.describe());
     }
@@ -612,22 +608,22 @@ class LogVerifyCommandTest {
             assertEquals(3, store.existing().size());
             CommandRun run = verify(data);
             assertEquals(1, run.exitCode(), run.describe());
-            assertTrue(run.err().contains("data folder is in use"), run.describe());
+            assertTrue(run.err().contains("data directory is in use"), run.describe());
             Object inode = Files.getAttribute(data.resolve(".lock"), "unix:ino");
             assertTrue(Files.readString(Path.of("/proc/locks")).contains(":" + inode + " "), "the lock was released");
         }
     }
 
     @Test
-    void shouldRejectWhatIsNoDirectoryOfLogs() throws IOException {
+    void shouldRequireALogDirectory() throws IOException {
         CommandRun absent = verify(root.resolve("absent"));
         assertEquals(1, absent.exitCode());
-        assertTrue(absent.err().contains("no such folder"), absent.describe());
+        assertTrue(absent.err().contains("no such directory"), absent.describe());
         CommandRun file = verify(data.resolve(segment(0, ".log")));
         assertEquals(1, file.exitCode());
-        assertTrue(file.err().contains("a file, not a folder"), file.describe());
+        assertTrue(file.err().contains("a file, not a directory"), file.describe());
         CommandRun other = verify(Files.createDirectory(root.resolve("empty")));
         assertEquals(1, other.exitCode());
-        assertTrue(other.err().contains("neither a data folder nor the folder of a partition"), other.describe());
+        assertTrue(other.err().contains("neither a data directory nor a partition directory"), other.describe());
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A JVM without the flag that Agrona needs: one line that names it. */
+/** A JVM without Agrona's required flag prints one line that names the flag. */
 @Timeout(60)
 class MissingFlagTest {
     private static final String FLAG = "--add-exports java.base/jdk.internal.misc=ALL-UNNAMED";
@@ -28,7 +28,6 @@ class MissingFlagTest {
         assertFalse(Files.exists(root.resolve("data")));
     }
 
-    // Log files can be looked into all the same.
     @Test
     void shouldDumpLogsWithoutIt() throws Exception {
         Path segment = Files.createFile(root.resolve("00000000000000000000.log"));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code log verify} and {@code log dump} know what a log keeps of its producers. */
+/** Runs {@code log verify} and {@code log dump} on producer snapshots. */
 class SnapshotCommandsTest {
     private static final int BATCHES = 4;
     private static final int ENTRY = 46;
@@ -60,7 +60,7 @@ class SnapshotCommandsTest {
         return CommandRun.of("log", "verify", data.toString());
     }
 
-    /** Changes a number and makes the checksum right again, so that only the comparison with the log can tell. */
+    /** Changes a field and recomputes the checksum, so that only a comparison with the log detects it. */
     private void assertFound(int position, int value, String what) throws IOException {
         ByteBuffer good = ByteBuffer.wrap(Files.readAllBytes(snapshot));
         ByteBuffer bad = ByteBuffer.wrap(good.array().clone()).putInt(position, value);
@@ -78,13 +78,13 @@ class SnapshotCommandsTest {
         CommandRun good = verify();
         assertEquals(0, good.exitCode(), good.describe());
         assertEquals("", good.out());
-        assertFound(10 + 10, 7, "position=10: snapshot says other than the batch: {producerId=77");
-        assertFound(10 + 18, 4, "position=10: snapshot speaks of a batch that is not in the log: {producerId=77");
-        assertFound(10 + 18, 9, "position=10: snapshot speaks of a batch behind it");
-        assertFound(10 + BATCHES * ENTRY, 4, "position=194: snapshot belongs to another batch");
-        assertFound(6, 3, "position=6: snapshot has another size than its entries");
+        assertFound(10 + 10, 7, "position=10: snapshot does not match the batch: {producerId=77");
+        assertFound(10 + 18, 4, "position=10: snapshot refers to a batch that is not in the log: {producerId=77");
+        assertFound(10 + 18, 9, "position=10: snapshot refers to a batch after its offset");
+        assertFound(10 + BATCHES * ENTRY, 4, "position=194: snapshot does not match the preceding batch");
+        assertFound(6, 3, "position=6: snapshot size does not match its entry count");
         Files.write(snapshot, new byte[30]);
-        assertTrue(verify().out().contains("snapshot is of no known version"), verify().describe());
+        assertTrue(verify().out().contains("snapshot has an unknown version"), verify().describe());
         Files.move(snapshot, snapshot.resolveSibling("00000000000000000099.snapshot"));
         assertEquals(1, verify().exitCode());
     }

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo's ZooKeeper server serves in a process of its own and ends when asked. */
+/** The demo's ZooKeeper server runs in a child process and stops on request. */
 class ZooKeeperCommandTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -5,25 +5,14 @@ import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * The brokers of partitions as they stand in an option: partitions separated by commas, the brokers of each by colons.
- * Immutable.
- *
- * @param brokers ids of brokers by partition
- */
+/** The value of {@code --assignment}: partitions separated by commas, and their broker ids by colons. */
 record Assignment(List<List<Integer>> brokers) {
-    /**
-     * Copies the lists.
-     *
-     * @param brokers ids of brokers by partition
-     */
     Assignment {
         brokers = brokers.stream().map(List::copyOf).toList();
     }
 
-    /** Reads the text of the option. */
+    /** Parses the option. */
     static final class Converter implements ITypeConverter<Assignment> {
-        /** Called by the command line. */
         Converter() {}
 
         @Override
@@ -35,8 +24,9 @@ record Assignment(List<List<Integer>> brokers) {
                     try {
                         brokers.add(Integer.parseInt(broker.strip()));
                     } catch (NumberFormatException notANumber) {
-                        throw new TypeConversionException("'" + text
-                                + "' is no assignment: name the brokers of each partition, such as 1:2,2:3,3:1");
+                        throw new TypeConversionException(
+                                "'" + text + "' is not a valid assignment: list the brokers of each partition,"
+                                        + " such as 1:2,2:3,3:1");
                     }
                 }
                 partitions.add(brokers);

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark cluster}: the group of the commands on the cluster as a whole. */
+/** The {@code tidemark cluster} command group. */
 @Command(name = "cluster", description = "Describes the cluster.")
 public final class ClusterCommand implements Runnable {
     @Spec
@@ -23,7 +23,7 @@ public final class ClusterCommand implements Runnable {
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "a command is missing: describe");
+            throw new ParameterException(spec.commandLine(), "missing command: describe");
         }
     }
 }

@@ -23,11 +23,6 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print a JSON object.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     ClusterDescribeCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -17,12 +17,6 @@ final class ClusterPrinter {
 
     private ClusterPrinter() {}
 
-    /**
-     * Prints a table of the brokers, and one of the partitions that need attention if there are any.
-     *
-     * @param out receives them
-     * @param report the cluster
-     */
     static void table(PrintStream out, ClusterReport report) {
         ClusterDescription cluster = report.cluster();
         out.println("cluster=" + cluster.clusterId() + " controller="
@@ -74,12 +68,6 @@ final class ClusterPrinter {
         return broker.leaving() ? "leaving" : "running";
     }
 
-    /**
-     * Prints a JSON object.
-     *
-     * @param out receives it
-     * @param report the cluster
-     */
     static void json(PrintStream out, ClusterReport report) {
         JsonText.print(out, json -> write(json, report));
     }

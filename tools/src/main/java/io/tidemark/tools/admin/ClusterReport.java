@@ -11,13 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A cluster with the partitions that need attention. Immutable.
+ * A summary of cluster health. Immutable.
  *
- * @param cluster brokers and controller
- * @param topics number of topics
- * @param partitions number of partitions
- * @param shares what each live broker leads, by id
- * @param troubled the partitions of each concern, in order; one may stand in several
+ * @param shares leadership counts by live broker id
+ * @param troubled the partitions with each concern; a partition may have several
  */
 record ClusterReport(
         ClusterDescription cluster,
@@ -27,11 +24,11 @@ record ClusterReport(
         Map<Concern, List<Place>> troubled) {
     /** Why a partition needs attention. */
     enum Concern {
-        /** Nobody leads it. */
+        /** The partition has no live leader. */
         OFFLINE("offline"),
-        /** Acks ALL are refused. */
+        /** Writes with acks ALL are rejected. */
         BELOW_MIN_ISR("belowMinIsr"),
-        /** A copy is missing or behind. */
+        /** A replica is offline or lagging. */
         UNDER_REPLICATED("underReplicated"),
         /** Replicas are being added or removed. */
         REASSIGNING("reassigning");
@@ -42,22 +39,16 @@ record ClusterReport(
             this.text = text;
         }
 
-        /**
-         * Its name for people and programs.
-         *
-         * @return one word
-         */
         String text() {
             return text;
         }
     }
 
     /**
-     * How a broker takes part in leading.
+     * A broker's leadership counts.
      *
-     * @param leads partitions that it leads
-     * @param preferred partitions whose first replica it has, so that it should lead them
-     * @param away those of them that others lead, or nobody
+     * @param preferred partitions for which it is the preferred leader
+     * @param away preferred partitions that it does not lead
      */
     record Share(int leads, int preferred, int away) {
         private static final int PERCENT = 100;
@@ -66,31 +57,15 @@ record ClusterReport(
             return new Share(leads + other.leads, preferred + other.preferred, away + other.away);
         }
 
-        /**
-         * The ratio that brokers compare with {@code leader.imbalance.percent}.
-         *
-         * @return how many of the preferred partitions others lead, 0 to 100, rounded up
-         */
+        /** Returns the ratio that brokers compare with {@code leader.imbalance.percent}, rounded up. */
         int imbalancePercent() {
             return preferred == 0 ? 0 : (away * PERCENT + preferred - 1) / preferred;
         }
     }
 
-    /**
-     * A partition of a topic.
-     *
-     * @param topic name of the topic
-     * @param partition the partition
-     */
+    /** A partition and the name of its topic. */
     record Place(String topic, PartitionDescription partition) {}
 
-    /**
-     * Looks at all partitions.
-     *
-     * @param cluster brokers and controller
-     * @param topics all topics
-     * @return what was found
-     */
     static ClusterReport of(ClusterDescription cluster, List<TopicDescription> topics) {
         Map<Concern, List<Place>> troubled = new EnumMap<>(Concern.class);
         for (Concern concern : Concern.values()) {
@@ -122,12 +97,7 @@ record ClusterReport(
                 Collections.unmodifiableMap(troubled));
     }
 
-    /**
-     * What a broker leads.
-     *
-     * @param broker its id
-     * @return nothing if it is not live
-     */
+    /** Returns zero counts for a broker that is not live. */
     Share share(int broker) {
         return shares.getOrDefault(broker, new Share(0, 0, 0));
     }

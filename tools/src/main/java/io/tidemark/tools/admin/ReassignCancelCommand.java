@@ -10,21 +10,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidemark topic reassign cancel}. */
-@Command(name = "cancel", description = "Ends moves that are under way; the replicas are those of before.")
+@Command(name = "cancel", description = "Cancels reassignments in progress and restores the original replicas.")
 final class ReassignCancelCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics; all if there is none.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics (default: all).")
     private List<String> topics = List.of();
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     ReassignCancelCommand(Terminal terminal) {
         this.terminal = terminal;
     }

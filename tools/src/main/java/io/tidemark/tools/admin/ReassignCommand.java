@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark topic reassign}: the group of the commands that move replicas. */
+/** The {@code tidemark topic reassign} command group. */
 @Command(name = "reassign", description = "Moves replicas to other brokers.")
 final class ReassignCommand implements Runnable {
     @Spec
@@ -27,7 +27,7 @@ final class ReassignCommand implements Runnable {
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "a command is missing: plan, start, status or cancel");
+            throw new ParameterException(spec.commandLine(), "missing command: plan, start, status or cancel");
         }
     }
 }

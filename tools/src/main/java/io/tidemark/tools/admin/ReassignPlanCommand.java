@@ -14,9 +14,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic reassign plan}. */
 @Command(
         name = "plan",
-        description =
-                "Prints where the replicas of topics would go if only some brokers held them, as JSON for 'start'."
-                        + " Partitions that are on these brokers already are left out. Nothing is changed.")
+        description = "Prints a JSON plan for 'start' that moves topics to the given brokers. Omits partitions "
+                + "that are already on them. Changes nothing.")
 final class ReassignPlanCommand implements Callable<Integer> {
     private final Terminal terminal;
 
@@ -31,14 +30,9 @@ final class ReassignPlanCommand implements Callable<Integer> {
             paramLabel = "ID",
             split = ",",
             required = true,
-            description = "The brokers that are to hold the replicas, such as 4,5,6.")
+            description = "The target brokers, such as 4,5,6.")
     private List<Integer> brokers = List.of();
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     ReassignPlanCommand(Terminal terminal) {
         this.terminal = terminal;
     }

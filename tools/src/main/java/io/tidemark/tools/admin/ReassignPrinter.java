@@ -9,18 +9,13 @@ import io.tidemark.tools.system.Terminal;
 import java.io.PrintStream;
 import java.util.List;
 
-/** Prints moves of replicas, and what became of requests about partitions. Stateless. */
+/** Prints reassignments and per-partition results. */
 final class ReassignPrinter {
     private static final String ROW = "%-24s %9s  %6s  %-12s %-12s %-12s %-12s%n";
 
     private ReassignPrinter() {}
 
-    /**
-     * Prints a plan as the JSON that {@code start} and the inbox of the controller take.
-     *
-     * @param out receives it
-     * @param moves the plan
-     */
+    /** Prints a plan in the JSON format that {@code start} and the controller's inbox accept. */
     static void plan(PrintStream out, List<PartitionMove> moves) {
         JsonText.print(out, json -> {
             json.writeStartObject();
@@ -38,14 +33,7 @@ final class ReassignPrinter {
         });
     }
 
-    /**
-     * Prints a line for each partition: what was done to standard output, what was not to standard error.
-     *
-     * @param terminal where to print
-     * @param done the word for what was done
-     * @param outcomes what became of each
-     * @return 0 if all are as they should be, else 1
-     */
+    /** Prints changes to standard output and rejections to standard error. Returns the exit code. */
     static int outcomes(Terminal terminal, String done, List<PartitionOutcome> outcomes) {
         int exitCode = 0;
         for (PartitionOutcome outcome : outcomes) {
@@ -63,13 +51,6 @@ final class ReassignPrinter {
         return exitCode;
     }
 
-    /**
-     * Prints the moves under way.
-     *
-     * @param out receives them
-     * @param topics the topics
-     * @param isJson whether as JSON, else as a table
-     */
     static void status(PrintStream out, List<TopicDescription> topics, boolean isJson) {
         if (isJson) {
             JsonText.print(out, json -> {

@@ -24,8 +24,8 @@ import picocli.CommandLine.Spec;
 /** {@code tidemark topic reassign start}. */
 @Command(
         name = "start",
-        description = "Begins to move replicas: those of a plan, or those of one partition. A move under way gets the"
-                + " new target. Exit code 1 if a partition is refused; the others are moved nevertheless.")
+        description = "Starts reassigning one partition or those in a plan. Replaces the target of a "
+                + "reassignment in progress. Exits with 1 if a partition is rejected; the others still " + "move.")
 final class ReassignStartCommand implements Callable<Integer> {
     private final Terminal terminal;
 
@@ -38,7 +38,7 @@ final class ReassignStartCommand implements Callable<Integer> {
     @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "The topic, with --partition and --replicas.")
     private @Nullable String topic;
 
-    @Option(names = "--plan", paramLabel = "FILE", description = "A plan, as 'plan' prints it.")
+    @Option(names = "--plan", paramLabel = "FILE", description = "A plan printed by 'plan'.")
     private @Nullable Path plan;
 
     @Option(names = "--partition", paramLabel = "N", description = "The partition of TOPIC.")
@@ -48,17 +48,12 @@ final class ReassignStartCommand implements Callable<Integer> {
             names = "--replicas",
             paramLabel = "ID",
             split = ",",
-            description = "Its brokers in the end, the preferred leader first, such as 4,5,6.")
+            description = "The target brokers, preferred leader first, such as 4,5,6.")
     private List<Integer> replicas = List.of();
 
-    @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait so long for the moves to end.")
+    @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait up to this long for completion.")
     private double waitSeconds;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     ReassignStartCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -88,7 +83,7 @@ final class ReassignStartCommand implements Callable<Integer> {
                 throw new IllegalStateException("the command has no specification");
             }
             throw new ParameterException(
-                    given.commandLine(), "give --plan FILE, or TOPIC with --partition and --replicas");
+                    given.commandLine(), "specify --plan FILE, or TOPIC with --partition and --replicas");
         }
         AdminInboxJson content = AdminInboxJson.reassignments(file.toString(), Directories.bytes(file));
         if (!content.problems().isEmpty()) {

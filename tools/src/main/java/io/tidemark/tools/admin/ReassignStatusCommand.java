@@ -12,24 +12,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidemark topic reassign status}. */
-@Command(name = "status", description = "Shows the moves that are under way, and which target replicas are in sync.")
+@Command(name = "status", description = "Shows reassignments in progress and which target replicas are in sync.")
 final class ReassignStatusCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics; all if there is none.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics (default: all).")
     private List<String> topics = List.of();
 
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     ReassignStatusCommand(Terminal terminal) {
         this.terminal = terminal;
     }

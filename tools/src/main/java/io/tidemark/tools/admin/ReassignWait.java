@@ -9,33 +9,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Waits for moves of replicas to end, and shows how far they are. */
+/** Waits for reassignments to complete, with a progress bar on an interactive terminal. */
 final class ReassignWait {
     private static final int BAR_WIDTH = 30;
-    private static final long LOOK_NS = 200_000_000;
+    private static final long POLL_INTERVAL_NS = 200_000_000;
     private static final double SECOND_NS = 1e9;
 
     private final Terminal terminal;
     private final Admin admin;
 
-    /**
-     * Prepares.
-     *
-     * @param terminal its standard error shows a bar if a person looks at it
-     * @param admin of the cluster
-     */
     ReassignWait(Terminal terminal, Admin admin) {
         this.terminal = terminal;
         this.admin = admin;
     }
 
-    /**
-     * Waits.
-     *
-     * @param moves the moves
-     * @param seconds how long at most
-     * @return false if some were still under way when the time was over
-     */
+    /** Returns false if a reassignment is still in progress at the timeout. */
     boolean await(List<PartitionMove> moves, double seconds) {
         long beganNs = Machine.nanoTime();
         while (true) {
@@ -51,7 +39,7 @@ final class ReassignWait {
                 terminal.out().println("moved=" + (moves.size() - open) + " underWay=" + open);
                 return open == 0;
             }
-            Machine.park(LOOK_NS);
+            Machine.park(POLL_INTERVAL_NS);
         }
     }
 

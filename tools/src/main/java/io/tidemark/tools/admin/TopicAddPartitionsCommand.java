@@ -16,7 +16,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic add-partitions}. */
 @Command(
         name = "add-partitions",
-        description = "Gives a topic more partitions. Records stay where they are; keys are routed by the new number.")
+        description = "Adds partitions to a topic. Existing records do not move; keys are routed by the new "
+                + "partition count.")
 final class TopicAddPartitionsCommand implements Callable<Integer> {
     private final Terminal terminal;
 
@@ -30,7 +31,7 @@ final class TopicAddPartitionsCommand implements Callable<Integer> {
             names = {"--partitions", "--total"},
             paramLabel = "N",
             required = true,
-            description = "How many partitions the topic is to have; they cannot become fewer.")
+            description = "The new total number of partitions, which cannot decrease.")
     private int total;
 
     @Option(
@@ -43,11 +44,6 @@ final class TopicAddPartitionsCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print the topic as JSON.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicAddPartitionsCommand(Terminal terminal) {
         this.terminal = terminal;
     }

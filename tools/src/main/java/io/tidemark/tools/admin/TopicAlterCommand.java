@@ -36,24 +36,19 @@ final class TopicAlterCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "SETTING=VALUE",
-            description = "min.isr (1 to the replication factor), retention.ms, retention.bytes (-1 for no limit) or"
-                    + " unclean.leader.election.enable (true or false). May be given several times.")
+            description = "min.isr (1 to the replication factor), retention.ms, retention.bytes (-1 for no limit) "
+                    + "or unclean.leader.election.enable (true or false). May be repeated.")
     private Map<String, String> config = new TreeMap<>();
 
     @Option(
             names = "--reset",
             paramLabel = "SETTING",
-            description = "Leave a setting other than min.isr as the brokers have it. May be given several times.")
+            description = "Reset a setting other than min.isr to the broker default. May be repeated.")
     private List<String> reset = new ArrayList<>();
 
     @Option(names = "--json", description = "Print the topic as JSON.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicAlterCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -63,7 +58,7 @@ final class TopicAlterCommand implements Callable<Integer> {
         Map<String, String> changes = new TreeMap<>(config);
         reset.forEach(setting -> changes.put(setting, ""));
         if (changes.isEmpty() && spec != null) {
-            throw new ParameterException(spec.commandLine(), "nothing to change: give --config or --reset");
+            throw new ParameterException(spec.commandLine(), "nothing to change: specify --config or --reset");
         }
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark topic}: the group of the commands on topics. */
+/** The {@code tidemark topic} command group. */
 @Command(name = "topic", description = "Creates, lists, describes and changes topics.")
 public final class TopicCommand implements Runnable {
     @Spec
@@ -34,8 +34,8 @@ public final class TopicCommand implements Runnable {
         if (spec != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "a command is missing: create, list, describe, add-partitions, alter, delete, reassign,"
-                            + " elect-preferred or elect-unclean");
+                    "missing command: create, list, describe, add-partitions, alter, delete, reassign, "
+                            + "elect-preferred or elect-unclean");
         }
     }
 }

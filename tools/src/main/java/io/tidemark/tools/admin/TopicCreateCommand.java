@@ -29,36 +29,34 @@ final class TopicCreateCommand implements Callable<Integer> {
     @Option(
             names = "--partitions",
             paramLabel = "N",
-            description = "How many partitions (default: 3, or as many as --assignment names).")
+            description = "Number of partitions (default: 3, or taken from --assignment).")
     private @Nullable Integer partitions;
 
     @Option(
             names = "--replication-factor",
             paramLabel = "N",
-            description =
-                    "How many copies of each partition (default: 3, or 1 if the cluster has one broker, or as many"
-                            + " as --assignment names).")
+            description = "Replicas per partition (default: 3, or 1 if the cluster has one broker, or taken from "
+                    + "--assignment).")
     private @Nullable Integer replicationFactor;
 
     @Option(
             names = "--min-isr",
             paramLabel = "N",
-            description = "How many in-sync replicas acks ALL needs (default: that of the brokers).")
+            description = "Minimum in-sync replicas for acks ALL (default: the broker setting).")
     private @Nullable Integer minIsr;
 
     @Option(
             names = "--durability",
             paramLabel = "KIND",
-            description =
-                    "When a copy counts for acks ALL: replicated (when it is in the replica's log, the default) or"
-                            + " fsynced (when it was forced to the replica's disk).")
+            description = "When a replica counts towards acks ALL: replicated (after the append, the default) or "
+                    + "fsynced (after fsync).")
     private NewTopic.@Nullable Durability durability;
 
     @Option(
             names = "--placement",
             paramLabel = "RULE",
-            description = "How brokers are chosen: spread (evenly and over racks, the default) or sequential (replica j"
-                    + " of partition i on broker (i + j) mod n).")
+            description = "How brokers are chosen: spread (evenly across brokers and racks, the default) or "
+                    + "sequential (replica j of partition i on broker (i + j) mod n).")
     private NewTopic.@Nullable Placement placement;
 
     @Option(
@@ -71,21 +69,16 @@ final class TopicCreateCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "SETTING=VALUE",
-            description = "What the topic keeps differently from the brokers: retention.ms, retention.bytes (-1 for no"
-                    + " limit), unclean.leader.election.enable (true or false). May be given several times.")
+            description = "Override a broker default for this topic: retention.ms, retention.bytes (-1 for no "
+                    + "limit), unclean.leader.election.enable (true or false). May be repeated.")
     private Map<String, String> config = new TreeMap<>();
 
-    @Option(names = "--if-not-exists", description = "Do nothing if there is a topic of this name.")
+    @Option(names = "--if-not-exists", description = "Do nothing if the topic already exists.")
     private boolean ifNotExists;
 
     @Option(names = "--json", description = "Print the new topic as JSON.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicCreateCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic delete}. */
 @Command(
         name = "delete",
-        description = "Deletes a topic with all its records, for ever. Brokers that are away delete their part later.")
+        description = "Permanently deletes a topic and its records. Offline brokers delete their replicas when "
+                + "they return.")
 final class TopicDeleteCommand implements Callable<Integer> {
     private final Terminal terminal;
 
@@ -31,14 +32,9 @@ final class TopicDeleteCommand implements Callable<Integer> {
             description = "Delete the topic only if it has this id, see 'topic describe'.")
     private @Nullable UUID topicId;
 
-    @Option(names = "--if-exists", description = "It is no error if there is no such topic.")
+    @Option(names = "--if-exists", description = "Do not fail if the topic does not exist.")
     private boolean ifExists;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicDeleteCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -24,11 +24,6 @@ final class TopicDescribeCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print a JSON object.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicDescribeCommand(Terminal terminal) {
         this.terminal = terminal;
     }

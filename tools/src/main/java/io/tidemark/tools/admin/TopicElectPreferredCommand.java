@@ -12,21 +12,17 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic elect-preferred}. */
 @Command(
         name = "elect-preferred",
-        description = "Has the preferred leaders lead, where they run and are in sync. Exit code 1 if one is not fit.")
+        description =
+                "Elects the preferred leaders that are live and in sync. Exits with 1 if one is not " + "eligible.")
 final class TopicElectPreferredCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics; all if there is none.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics (default: all).")
     private List<String> topics = List.of();
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicElectPreferredCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -16,8 +16,8 @@ import picocli.CommandLine.Spec;
 /** {@code tidemark topic elect-unclean}. */
 @Command(
         name = "elect-unclean",
-        description = "Has any live replica lead the partitions of a topic that nobody with all committed records can"
-                + " lead. Committed records that it lacks are lost.")
+        description = "Elects any live replica for each partition of a topic that has no eligible leader. "
+                + "Committed records missing from that replica are lost.")
 final class TopicElectUncleanCommand implements Callable<Integer> {
     private final Terminal terminal;
 
@@ -30,14 +30,9 @@ final class TopicElectUncleanCommand implements Callable<Integer> {
     @Parameters(paramLabel = "TOPIC", description = "The topic.")
     private String topic = "";
 
-    @Option(names = "--accept-loss", description = "Says that the loss of committed records is accepted; required.")
+    @Option(names = "--accept-loss", description = "Accept the possible loss of committed records; required.")
     private boolean isLossAccepted;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicElectUncleanCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -47,7 +42,7 @@ final class TopicElectUncleanCommand implements Callable<Integer> {
         CommandSpec given = spec;
         if (!isLossAccepted && given != null) {
             throw new ParameterException(
-                    given.commandLine(), "committed records may be lost for good; say --accept-loss if that is meant");
+                    given.commandLine(), "committed records may be lost permanently; pass --accept-loss to confirm");
         }
         try (Client client = cluster.connect()) {
             return ReassignPrinter.outcomes(terminal, "elected", client.admin().electUnclean(topic));

@@ -20,11 +20,6 @@ final class TopicListCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print a JSON array.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     TopicListCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -15,17 +15,11 @@ import java.util.regex.Pattern;
 final class TopicPrinter {
     private static final String ROW = "%9s  %6s  %6s  %-12s %-12s %-12s %6s%n";
 
-    /** Numbers and truth values are such in JSON too. */
+    /** Values that are written to JSON unquoted. */
     private static final Pattern VALUE = Pattern.compile("-?(0|[1-9][0-9]*)|true|false");
 
     private TopicPrinter() {}
 
-    /**
-     * Prints a table.
-     *
-     * @param out receives it
-     * @param topic the topic
-     */
     static void table(PrintStream out, TopicDescription topic) {
         out.println("topic=" + topic.name() + " topicId=" + topic.topicId() + " partitions="
                 + topic.partitions().size()
@@ -51,24 +45,12 @@ final class TopicPrinter {
                 : " durability=" + topic.partitions().get(0).durability();
     }
 
-    /**
-     * Brokers for a column of a table.
-     *
-     * @param brokers ids
-     * @return the ids with commas between them, a dash for none
-     */
     static String brokers(List<Integer> brokers) {
         return brokers.isEmpty()
                 ? "-"
                 : String.join(",", brokers.stream().map(String::valueOf).toList());
     }
 
-    /**
-     * Prints names as a JSON array.
-     *
-     * @param out receives it
-     * @param names the names
-     */
     static void json(PrintStream out, List<String> names) {
         JsonText.print(out, json -> {
             json.writeStartArray();
@@ -79,12 +61,6 @@ final class TopicPrinter {
         });
     }
 
-    /**
-     * Prints a topic as a JSON object.
-     *
-     * @param out receives it
-     * @param topic the topic
-     */
     static void json(PrintStream out, TopicDescription topic) {
         JsonText.print(out, json -> {
             json.writeStartObject();
@@ -114,8 +90,6 @@ final class TopicPrinter {
     /**
      * Writes the fields of a partition into an open JSON object.
      *
-     * @param json receives them
-     * @param partition the partition
      * @throws IOException if the generator cannot write
      */
     static void writeFields(JsonGenerator json, PartitionDescription partition) throws IOException {

@@ -17,13 +17,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark coordination check}: tries a service before brokers rely on it. */
+/** {@code tidemark coordination check}: tests a service before brokers use it. */
 @Command(
         name = "check",
         description = {
-            "Tries all that brokers need of a coordination service, and prints a verdict per line.",
-            "Writes below one fresh key /tidemark-check-ID only, and removes it. Takes about 10 seconds. Exits with 0"
-                    + " only if all is well."
+            "Tests each coordination feature that brokers need, and prints one result per line.",
+            "Writes only under a new key, /tidemark-check-ID, and removes it. Takes about 10 seconds."
+                    + " Exits with 0 only if all checks pass."
         },
         footerHeading = "%nExamples:%n",
         footer = {
@@ -50,14 +50,9 @@ final class CoordinationCheckCommand implements Callable<Integer> {
             names = "--timeout",
             paramLabel = "SECONDS",
             defaultValue = "10",
-            description = "How long to wait for each answer (default: ${DEFAULT-VALUE}).")
+            description = "How long to wait for each reply (default: ${DEFAULT-VALUE}).")
     private int timeoutS;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     CoordinationCheckCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -66,7 +61,7 @@ final class CoordinationCheckCommand implements Callable<Integer> {
     public Integer call() {
         if ((timeoutS < 1 || timeoutS > TIMEOUT_S_MAX) && spec != null) {
             throw new ParameterException(
-                    spec.commandLine(), "--timeout must lie between 1 and " + TIMEOUT_S_MAX + ": timeout=" + timeoutS);
+                    spec.commandLine(), "--timeout must be between 1 and " + TIMEOUT_S_MAX + ": timeout=" + timeoutS);
         }
         Duration timeout = Duration.ofSeconds(timeoutS);
         CoordinationConfig config = security.security()

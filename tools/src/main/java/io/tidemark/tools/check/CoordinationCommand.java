@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark coordination}: the group of the commands on coordination services. */
+/** The {@code tidemark coordination} command group. */
 @Command(name = "coordination", description = "Checks a coordination service.")
 public final class CoordinationCommand implements Runnable {
     @Spec
@@ -23,7 +23,7 @@ public final class CoordinationCommand implements Runnable {
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "a command is missing: check");
+            throw new ParameterException(spec.commandLine(), "missing command: check");
         }
     }
 }

@@ -27,9 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/**
- * Tries all that brokers need of a coordination service, and prints a verdict for each. Not thread-safe.
- */
+/** Tests each coordination feature that brokers need and prints one result per step. Not thread-safe. */
 final class ServiceCheck {
     private static final int SAMPLES = 50;
     private static final Duration TTL = Duration.ofSeconds(2);
@@ -43,12 +41,11 @@ final class ServiceCheck {
     private boolean isReachable = true;
     private boolean hasWritten;
 
-    /** One of the steps; gives what to print beside its verdict. */
+    /** A check that returns the details to print on success. */
     private interface Step {
         String run() throws CheckFailure;
     }
 
-    /** A step that did not come out right. */
     private static final class CheckFailure extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -57,14 +54,6 @@ final class ServiceCheck {
         }
     }
 
-    /**
-     * Prepares.
-     *
-     * @param client a client of the service, which the caller closes
-     * @param runId makes the key of this check unlike others
-     * @param timeout how long to wait for what must come, such as a notification
-     * @param out receives a line for each step
-     */
     ServiceCheck(Coordination client, String runId, Duration timeout, PrintStream out) {
         this.client = client;
         this.top = Key.of("/tidemark-check-" + runId);
@@ -72,11 +61,7 @@ final class ServiceCheck {
         this.out = out;
     }
 
-    /**
-     * Tries everything. Takes a few seconds, most of it for a session that must outlive its time to live.
-     *
-     * @return how many steps failed; 0 if the service serves
-     */
+    /** Runs all steps and returns the number that failed. */
     int run() {
         step("connect", this::connect);
         if (isReachable) {
@@ -102,7 +87,7 @@ final class ServiceCheck {
         if (condition) {
             step(name, step);
         } else {
-            print(SKIPPED, name, "needs the steps before");
+            print(SKIPPED, name, "an earlier step failed");
         }
     }
 
@@ -126,7 +111,7 @@ final class ServiceCheck {
         out.flush();
     }
 
-    /** Waits for a result; its failure comes as it is. */
+    /** Waits for a result and rethrows a coordination failure unwrapped. */
     private <T> T await(CompletionStage<T> stage) {
         try {
             return stage.toCompletableFuture().join();
@@ -143,20 +128,20 @@ final class ServiceCheck {
         try {
             await(client.list(Key.ROOT, ReadMode.LINEARIZABLE));
         } catch (AccessDeniedException denied) {
-            // The service answers; what is allowed is the next step.
-            return "answers after " + Latencies.millis(Machine.nanoTime() - beganNs) + ", but does not let us list";
+            // The service is reachable; the next step checks permissions.
+            return "replied after " + Latencies.millis(Machine.nanoTime() - beganNs) + ", but listing is denied";
         } catch (CoordinationException unreachable) {
             isReachable = false;
             throw new CheckFailure(String.valueOf(unreachable.getMessage()));
         }
-        return "answers after " + Latencies.millis(Machine.nanoTime() - beganNs);
+        return "replied after " + Latencies.millis(Machine.nanoTime() - beganNs);
     }
 
     private String permissions() throws CheckFailure {
         Key key = top.child("permissions").child("key");
         Version created = createKey(key, new byte[] {1});
         Entry read = read(key);
-        require(read.version().equals(created), "a key that was written shows another version: key=" + key);
+        require(read.version().equals(created), "a key that was written has an unexpected version: key=" + key);
         Version updated = committed(Txn.builder().update(key, new byte[] {2}, created));
         require(
                 await(client.list(key.parent(), ReadMode.LINEARIZABLE))
@@ -167,7 +152,7 @@ final class ServiceCheck {
         await(client.commit(Txn.builder().delete(key, updated).build()));
         require(
                 await(client.get(key, ReadMode.LINEARIZABLE)).isEmpty(),
-                "a key that was deleted is still there: key=" + key);
+                "a key that was deleted still exists: key=" + key);
         return "create, read, update, list, delete below " + top;
     }
 
@@ -205,9 +190,9 @@ final class ServiceCheck {
                 .build()));
         require(
                 stale.equals(new TxnResult.Conflict(1, TxnResult.Kind.VERSION)),
-                "a transaction with a stale version was not refused: result=" + stale);
-        require(read(two).value()[0] == 1, "a refused transaction has changed a key: key=" + two);
-        return "all or nothing, and a stale version is refused";
+                "a transaction with a stale version was not rejected: result=" + stale);
+        require(read(two).value()[0] == 1, "a rejected transaction has changed a key: key=" + two);
+        return "atomic, and a stale version is rejected";
     }
 
     private String watch() throws CheckFailure {
@@ -235,7 +220,7 @@ final class ServiceCheck {
         awaitCondition(() -> probe.revision() >= revision, "the watch did not see a write: revision=" + revision);
     }
 
-    /** As short as brokers may have it, so that the check is short. */
+    /** A short TTL keeps the session step fast. */
     private Duration shortTtl() {
         Duration shortest = client.limits().minTtl();
         return shortest.compareTo(TTL) > 0 ? shortest : TTL;
@@ -243,14 +228,14 @@ final class ServiceCheck {
 
     private String session() throws CheckFailure {
         Key key = top.child("session").child("key");
-        Duration wish = shortTtl();
-        Session session = await(client.openSession(wish));
+        Duration requested = shortTtl();
+        Session session = await(client.openSession(requested));
         try {
             committed(Txn.builder().createEphemeral(key, new byte[] {1}, session));
             long beganNs = Machine.nanoTime();
             Duration hold = session.ttl().multipliedBy(3).dividedBy(2);
             while (Machine.nanoTime() - beganNs < hold.toNanos()) {
-                require(!session.state().isFinal(), "the session ended by itself: session=" + session);
+                require(!session.state().isFinal(), "the session ended unexpectedly: session=" + session);
                 Machine.park(10_000_000);
             }
             require(session.isValid(Duration.ZERO), "the session was not renewed in time: session=" + session);
@@ -261,8 +246,8 @@ final class ServiceCheck {
         require(
                 await(client.get(key, ReadMode.LINEARIZABLE)).isEmpty(),
                 "an ephemeral key outlived its session: key=" + key);
-        return "renewed beyond its time to live of " + session.ttl().toMillis() + " ms, asked for " + wish.toMillis()
-                + " ms; its key went with it";
+        return "renewed beyond its time to live of " + session.ttl().toMillis() + " ms, requested "
+                + requested.toMillis() + " ms; its key was deleted on close";
     }
 
     private String election() throws CheckFailure {
@@ -279,12 +264,12 @@ final class ServiceCheck {
             Leadership second = within(election.campaign(session, new byte[0]));
             require(
                     second.term() == first.term() + 1,
-                    "the term did not grow by one: first=" + first.term() + ", second=" + second.term());
+                    "the term did not increase by one: first=" + first.term() + ", second=" + second.term());
             TxnResult late = await(client.commit(first.guard(Txn.builder())
                     .create(top.child("late"), new byte[0])
                     .build()));
-            require(!late.isCommitted(), "a write of the leader before was taken");
-            return "elected after " + Latencies.millis(electedNs) + "; a deposed leader may not write";
+            require(!late.isCommitted(), "a write by the previous leader was accepted");
+            return "elected after " + Latencies.millis(electedNs) + "; the previous leader is fenced";
         } finally {
             await(session.closeAsync().thenApply(closed -> true));
         }
@@ -306,7 +291,7 @@ final class ServiceCheck {
         Key large = top.child("large");
         try {
             Version version = createKey(large, new byte[limits.maxValueBytes()]);
-            require(read(large).value().length == limits.maxValueBytes(), "the largest value came back shorter");
+            require(read(large).value().length == limits.maxValueBytes(), "the largest value was truncated");
             committed(Txn.builder().delete(large, version));
             Txn.Builder many = Txn.builder();
             for (int i = 0; i < limits.maxTxnOps(); i++) {
@@ -337,7 +322,7 @@ final class ServiceCheck {
             }
             throw failed.getCause() instanceof CoordinationException own ? own : failed;
         }
-        require(left == 0, "keys of this check are left: key=" + top + ", count=" + left + "; delete them by hand");
+        require(left == 0, "cannot delete all test keys: key=" + top + ", count=" + left + "; delete them manually");
         return "nothing is left of " + top;
     }
 
@@ -345,20 +330,20 @@ final class ServiceCheck {
         return committed(Txn.builder().create(key, value));
     }
 
-    /** Commits, and gives the version of the first operation. */
+    /** Commits and returns the version of the first operation. */
     private Version committed(Txn.Builder builder) throws CheckFailure {
         TxnResult result = await(client.commit(builder.build()));
         if (result instanceof TxnResult.Committed done) {
             hasWritten = true;
             return done.versions().get(0);
         }
-        throw new CheckFailure("a write was refused without a reason: result=" + result
-                + "; does somebody else write below " + top + "?");
+        throw new CheckFailure("a write was rejected unexpectedly: result=" + result
+                + "; is another client writing under " + top + "?");
     }
 
     private Entry read(Key key) throws CheckFailure {
         Optional<Entry> entry = await(client.get(key, ReadMode.LINEARIZABLE));
-        return entry.orElseThrow(() -> new CheckFailure("a key that was written is not there: key=" + key));
+        return entry.orElseThrow(() -> new CheckFailure("a key that was written is missing: key=" + key));
     }
 
     private void awaitCondition(BooleanSupplier condition, String problem) throws CheckFailure {

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Removes all keys below one, on any back end. Directories, which the interface does not show, are removed as well
- * where a service has them: an entry is put in the place of each empty one, and deleted. Stateless.
+ * Deletes a subtree on any back end. The API hides directory nodes, so each empty one is removed by creating an entry
+ * at its path and deleting that entry.
  */
 public final class SubtreeRemoval {
     private static final int ROUNDS_MAX = 5;
@@ -27,13 +27,11 @@ public final class SubtreeRemoval {
     private SubtreeRemoval() {}
 
     /**
-     * Removes what is there. Whoever writes meanwhile may leave something behind.
+     * Deletes {@code top} and everything under it. Keys that are written concurrently may remain.
      *
-     * @param client a client
-     * @param top the key; it and all below it go
-     * @param emptyDirectories directories below it that may have no keys any more
-     * @return how many keys could not be removed; 0 if all is gone
-     * @throws java.util.concurrent.CompletionException if the service does not answer or denies access
+     * @param emptyDirectories directories under {@code top} that may no longer contain keys
+     * @return the number of remaining keys
+     * @throws java.util.concurrent.CompletionException if the service is unreachable or denies access
      */
     public static int remove(Coordination client, Key top, Collection<Key> emptyDirectories) {
         TreeSet<Key> directories = new TreeSet<>(
@@ -87,7 +85,7 @@ public final class SubtreeRemoval {
             for (Entry entry : entries.subList(from, Math.min(entries.size(), from + OPS_MAX))) {
                 builder.delete(entry.key(), entry.version());
             }
-            // A conflict says that somebody else changed a key meanwhile: the next round sees what is left.
+            // After a conflict with a concurrent write, the next round retries the remaining keys.
             client.commit(builder.build()).toCompletableFuture().join();
         }
     }

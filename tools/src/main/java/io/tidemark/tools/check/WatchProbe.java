@@ -8,12 +8,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Notes how far a watch has come. Any thread. */
+/** Tracks the keys and the highest revision that a watch has delivered. Thread-safe. */
 final class WatchProbe implements WatchListener {
     private final Set<Key> present = new HashSet<>();
     private long revision;
 
-    /** Begins with nothing seen. */
     WatchProbe() {}
 
     @Override
@@ -37,17 +36,10 @@ final class WatchProbe implements WatchListener {
         }
     }
 
-    /** {@return the youngest revision of a change that was seen} */
     synchronized long revision() {
         return revision;
     }
 
-    /**
-     * Tells whether the watch knows that a key is not there.
-     *
-     * @param key the key
-     * @return true if so
-     */
     synchronized boolean isDeleted(Key key) {
         return !present.contains(key);
     }

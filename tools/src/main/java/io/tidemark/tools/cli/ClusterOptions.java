@@ -8,7 +8,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options by which a command finds a cluster. */
+/** Options for connecting to a cluster. */
 public final class ClusterOptions {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -18,12 +18,11 @@ public final class ClusterOptions {
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
-    /** One of two ways. */
     private static final class Target {
         @Option(
                 names = "--brokers",
                 paramLabel = "HOST:PORT[,HOST:PORT]",
-                description = "Addresses of brokers; one that answers is enough.")
+                description = "Bootstrap brokers; at least one must be reachable.")
         private @Nullable String brokers;
 
         @Option(
@@ -34,14 +33,9 @@ public final class ClusterOptions {
         private @Nullable String coordination;
     }
 
-    /** Filled by the command line. */
     public ClusterOptions() {}
 
-    /**
-     * Connects to the cluster.
-     *
-     * @return the client, to be closed by the caller
-     */
+    /** Returns a connected client, which the caller must close. */
     public Client connect() {
         String found = target.brokers != null ? target.brokers : target.coordination;
         return Client.connect(

@@ -15,32 +15,25 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Turns what a command threw into one line for the user and an exit code. */
+/** Converts a command's exception into an error message and an exit code. */
 public final class Errors implements IExecutionExceptionHandler, IParameterExceptionHandler {
     private final Terminal terminal;
     private final BooleanSupplier debug;
 
-    /**
-     * Prepares.
-     *
-     * @param terminal receives the line
-     * @param debug whether to show the stack trace too; asked when it is needed
-     */
     public Errors(Terminal terminal, BooleanSupplier debug) {
         this.terminal = terminal;
         this.debug = debug;
     }
 
-    /** Says what is wrong with the arguments and where to read more. */
     @Override
     public int handleParseException(ParameterException e, String[] args) {
         String command = e.getCommandLine().getCommandSpec().qualifiedName();
-        report(command + ": " + e.getMessage() + meant(e) + "; see '" + command + " --help'", e);
+        report(command + ": " + e.getMessage() + suggestion(e) + "; see '" + command + " --help'", e);
         return ExitCode.USAGE;
     }
 
-    /** What may have been meant by a word that is not known: what differs from it by a letter or two. */
-    private static String meant(ParameterException e) {
+    /** Suggests a known name within two edits of an unknown argument. */
+    private static String suggestion(ParameterException e) {
         if (!(e instanceof UnmatchedArgumentException unmatched)
                 || unmatched.getUnmatched().isEmpty()) {
             return "";
@@ -53,7 +46,7 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
                 .orElse("");
     }
 
-    /** How many letters have to be changed, added or left out to make one word of the other. */
+    /** Returns the Levenshtein distance. */
     private static int distance(String from, String to) {
         int[] row = new int[to.length() + 1];
         Arrays.setAll(row, i -> i);
@@ -69,7 +62,6 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
         return row[to.length()];
     }
 
-    /** Says what failed. */
     @Override
     public int handleExecutionException(Exception e, CommandLine line, ParseResult parsed) {
         report(line.getCommandSpec().qualifiedName() + ": " + describe(e), e);
@@ -87,12 +79,7 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
         }
     }
 
-    /**
-     * The text of a failure, without the wrappers of futures.
-     *
-     * @param failure what was thrown
-     * @return one line, or several where the message brings evidence
-     */
+    /** Returns the message for the user, unwrapping the exceptions of futures. */
     static String describe(Throwable failure) {
         Throwable e = failure;
         while ((e instanceof CompletionException || e instanceof ExecutionException) && e.getCause() != null) {

@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options by which a command tells a coordination service who it is, and how to encrypt. All secrets are in files:
- * what stands on a command line can be read by everybody on the machine.
+ * Credentials and TLS options for the coordination service. Secrets are passed in files, because other users of the
+ * machine can read a command line.
  */
 public final class SecurityOptions {
     @Option(
             names = "--credentials-file",
             paramLabel = "FILE",
-            description = "Who we are at the coordination service: lines user=NAME, then password=TEXT or"
-                    + " password.file=PATH, and method=password or method=sasl.")
+            description = "Credentials for the coordination service: lines user=NAME, then password=TEXT or "
+                    + "password.file=PATH, and method=password or method=sasl.")
     private @Nullable String credentials;
 
     @Option(names = "--tls", description = "Encrypt the connections to the coordination service.")
@@ -24,29 +24,25 @@ public final class SecurityOptions {
     @Option(
             names = "--tls-trust",
             paramLabel = "FILE",
-            description = "Who may vouch for the coordination service, .pem or .p12 (default: whom the JDK trusts).")
+            description = "Trusted CA certificates for the coordination service, .pem or .p12 (default: the "
+                    + "JDK's trust store).")
     private @Nullable String trust;
 
-    @Option(names = "--tls-trust-password-file", paramLabel = "FILE", description = "Opens the file of --tls-trust.")
+    @Option(names = "--tls-trust-password-file", paramLabel = "FILE", description = "Password file for --tls-trust.")
     private @Nullable String trustPassword;
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "Our own key and certificate, .pem or .p12.")
+    @Option(names = "--tls-key", paramLabel = "FILE", description = "Client key and certificate, .pem or .p12.")
     private @Nullable String key;
 
-    @Option(names = "--tls-key-password-file", paramLabel = "FILE", description = "Opens the file of --tls-key.")
+    @Option(names = "--tls-key-password-file", paramLabel = "FILE", description = "Password file for --tls-key.")
     private @Nullable String keyPassword;
 
-    @Option(names = "--tls-any-host", description = "Do not compare the host name in the service's certificate.")
+    @Option(names = "--tls-any-host", description = "Do not verify the host name in the service's certificate.")
     private boolean anyHost;
 
-    /** Filled by the command line. */
     public SecurityOptions() {}
 
-    /**
-     * The options as settings.
-     *
-     * @return the values by the names of {@link CoordinationSecurity#SETTINGS}
-     */
+    /** Returns the options keyed by the names in {@link CoordinationSecurity#SETTINGS}. */
     public Map<String, String> settings() {
         Map<String, String> settings = new LinkedHashMap<>();
         put(settings, "credentials.file", credentials);
@@ -65,12 +61,6 @@ public final class SecurityOptions {
         }
     }
 
-    /**
-     * What the options say.
-     *
-     * @return who we are and how to encrypt
-     * @throws IllegalArgumentException if they make no sense or a file cannot be used
-     */
     public CoordinationSecurity security() {
         return CoordinationSecurity.from(settings());
     }

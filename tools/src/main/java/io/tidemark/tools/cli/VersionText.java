@@ -5,9 +5,8 @@ import java.io.InputStream;
 import java.util.Properties;
 import picocli.CommandLine.IVersionProvider;
 
-/** What {@code --version} prints; the build writes the number into a resource. */
+/** Provides the {@code --version} text from a resource that the build fills in. */
 public final class VersionText implements IVersionProvider {
-    /** Called by the command line library. */
     public VersionText() {}
 
     @Override

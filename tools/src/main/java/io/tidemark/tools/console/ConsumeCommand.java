@@ -24,8 +24,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "consume",
         description = {
-            "Prints the value of each committed record of a topic on a line of its own.",
-            "Goes on until --max records were printed, none came for --timeout, or Ctrl-C."
+            "Prints the value of each committed record of a topic, one per line.",
+            "Stops after --max records, after --timeout without a record, or on Ctrl-C."
         })
 public final class ConsumeCommand implements Callable<Integer> {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
@@ -50,13 +50,13 @@ public final class ConsumeCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "beginning|end|OFFSET",
             defaultValue = BEGINNING,
-            description = "Where to begin; an offset needs --partition (default: ${DEFAULT-VALUE}).")
+            description = "The start position; an offset needs --partition (default: ${DEFAULT-VALUE}).")
     private String from = BEGINNING;
 
     @Option(names = "--max", paramLabel = "N", description = "Stop after this many records.")
     private long max = Long.MAX_VALUE;
 
-    @Option(names = "--timeout", paramLabel = "SECONDS", description = "Stop when no record came for so long.")
+    @Option(names = "--timeout", paramLabel = "SECONDS", description = "Stop after this long without a record.")
     private @Nullable Double timeoutSeconds;
 
     @Option(
@@ -66,22 +66,18 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Option(
             names = "--with-headers",
-            description = "Print the headers before each value, as KEY=VALUE with commas between them, and a tab.")
+            description =
+                    "Print the headers before each value, as comma-separated KEY=VALUE pairs followed by a " + "tab.")
     private boolean withHeaders;
 
     @Option(
             names = "--json",
             description = {
-                "Print each record as a JSON object on a line of its own, with its headers. A key or value that is no",
-                "UTF-8 stands as base64 in keyBase64 or valueBase64."
+                "Print each record and its headers as one line of JSON. A key or value that is not",
+                "UTF-8 is printed as base64 in keyBase64 or valueBase64."
             })
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     public ConsumeCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -112,7 +108,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             throw misuse("--from must be beginning, end or an offset: from=" + from);
         }
         if (partition == null) {
-            throw misuse("an offset is one of a partition: from=" + from + "; name it with --partition");
+            throw misuse("an offset requires a partition: from=" + from + "; specify it with --partition");
         }
     }
 

@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "produce",
         description = {
-            "Sends each line of standard input as a record, and tells on standard error how many were acknowledged.",
+            "Sends each line of standard input as a record, and reports on standard error how many "
+                    + "were acknowledged.",
             "Stops at the first line that fails."
         })
 public final class ProduceCommand implements Callable<Integer> {
@@ -44,40 +45,35 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--partition",
             paramLabel = "N",
-            description = "The partition to send to (default: by key, or in turn if there is no key).")
+            description = "The partition to send to (default: by key, or round-robin if there is no key).")
     private @Nullable Integer partition;
 
     @Option(
             names = "--key-separator",
             paramLabel = "TEXT",
-            description = "What stands before this text in a line is the record's key (default: no keys).")
+            description = "Split each line into key and value at this text (default: no keys).")
     private @Nullable String keySeparator;
 
     @Option(
             names = "--acks",
             paramLabel = "all|leader|none",
             defaultValue = "all",
-            description = "Who must have a record before it counts (default: ${DEFAULT-VALUE}).")
+            description = "The acknowledgement level (default: ${DEFAULT-VALUE}).")
     private Acks acks = Acks.ALL;
 
     @Option(
             names = "--compression",
             paramLabel = "none|gzip|snappy|lz4|zstd",
             defaultValue = "none",
-            description = "How batches are compressed (default: ${DEFAULT-VALUE}).")
+            description = "The compression codec (default: ${DEFAULT-VALUE}).")
     private Compression compression = Compression.NONE;
 
     @Option(
             names = "--header",
             paramLabel = "KEY=VALUE",
-            description = "A header of every record; may be given several times.")
+            description = "A header to add to every record; may be repeated.")
     private List<String> headers = List.of();
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it reads and writes
-     */
     public ProduceCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -145,7 +141,7 @@ public final class ProduceCommand implements Callable<Integer> {
             int at = line.indexOf(keySeparator);
             if (at < 0) {
                 throw new CommandFailure("a line has no key separator: line=" + number + ", keySeparator="
-                        + keySeparator + "; correct the input or leave --key-separator out");
+                        + keySeparator + "; correct the input or omit --key-separator");
             }
             key = line.substring(0, at).getBytes(StandardCharsets.UTF_8);
             value = line.substring(at + keySeparator.length());

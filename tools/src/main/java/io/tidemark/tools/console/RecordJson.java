@@ -11,16 +11,10 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Prints records as JSON, one on a line. */
+/** Prints records as JSON, one per line. */
 final class RecordJson {
     private RecordJson() {}
 
-    /**
-     * Prints a record.
-     *
-     * @param out receives the line
-     * @param record to be printed
-     */
     static void print(PrintStream out, ConsumedRecord record) {
         JsonText.print(out, json -> {
             json.writeStartObject();

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows what the brokers write into the coordination service: the states of one topic's partitions, the
- * registrations of the brokers, the controller and its epoch. Any thread; the watch's thread writes, under the lock.
+ * Tracks one topic's partition states, the broker registrations and the controller in the coordination service.
+ * Thread-safe.
  */
 final class ClusterWatch implements WatchListener, AutoCloseable {
     private final String topic;
@@ -38,13 +38,7 @@ final class ClusterWatch implements WatchListener, AutoCloseable {
         this.topic = topic;
     }
 
-    /**
-     * Begins to follow.
-     *
-     * @param coordination where; must stay open longer
-     * @param topic the topic whose states are kept
-     * @return the watch, to be closed by the caller
-     */
+    /** Starts watching. The watch must be closed before {@code coordination}. */
     static ClusterWatch open(Coordination coordination, String topic) {
         ClusterWatch self = new ClusterWatch(topic);
         self.watch.set(coordination.watch(Key.ROOT, self));
@@ -92,49 +86,28 @@ final class ClusterWatch implements WatchListener, AutoCloseable {
                 controllerEpoch = MetadataJson.decodeNumber(key.path(), value);
             }
         } catch (MetadataFormatException e) {
-            // Shown by the first wait that fails; the demo cannot judge what it cannot read.
+            // Reported by the first wait that fails.
             problem = e.getMessage();
         }
     }
 
-    /**
-     * The latest states of the partitions.
-     *
-     * @return by partition; a copy
-     */
     synchronized Map<Integer, PartitionState> states() {
         Map<Integer, PartitionState> states = new TreeMap<>();
         histories.forEach((partition, history) -> states.put(partition, history.last()));
         return states;
     }
 
-    /**
-     * When a leader of a later epoch was seen first.
-     *
-     * @param partition the partition
-     * @param leaderEpoch the epoch before
-     * @return the time in nanoseconds, or empty
-     */
+    /** Returns when a higher leader epoch was first seen, in nanoseconds. */
     synchronized OptionalLong firstSeenAfterEpoch(int partition, int leaderEpoch) {
         IsrHistory history = histories.get(partition);
         return history == null ? OptionalLong.empty() : history.firstSeenAfterEpoch(leaderEpoch);
     }
 
-    /**
-     * How many brokers are registered now.
-     *
-     * @return the count
-     */
     synchronized int registered() {
         return registrations.size();
     }
 
-    /**
-     * Tells whether every partition has all its replicas in sync, each in its present incarnation.
-     *
-     * @param partitionCount how many partitions there should be
-     * @return true if so
-     */
+    /** Returns true if every ISR contains the current incarnation of every replica. */
     synchronized boolean isFullyInSync(int partitionCount) {
         return histories.size() == partitionCount
                 && histories.values().stream().map(IsrHistory::last).allMatch(this::isFullyInSync);
@@ -151,47 +124,24 @@ final class ClusterWatch implements WatchListener, AutoCloseable {
         return incarnation != null && incarnation == replica.incarnation();
     }
 
-    /**
-     * The broker that is, or was last, controller.
-     *
-     * @return its number, -1 before the first
-     */
+    /** Returns the id of the latest controller, or -1 if there has been none. */
     synchronized int controller() {
         return controller;
     }
 
-    /**
-     * The term of the controller.
-     *
-     * @return the epoch, -1 before the first
-     */
+    /** Returns the latest controller epoch, or -1 if there has been none. */
     synchronized long controllerEpoch() {
         return controllerEpoch;
     }
 
-    /**
-     * How often members left the in-sync replicas.
-     *
-     * @return over all partitions
-     */
     synchronized int isrShrinks() {
         return histories.values().stream().mapToInt(IsrHistory::shrinks).sum();
     }
 
-    /**
-     * How often members joined the in-sync replicas.
-     *
-     * @return over all partitions
-     */
     synchronized int isrGrows() {
         return histories.values().stream().mapToInt(IsrHistory::grows).sum();
     }
 
-    /**
-     * What is known, for messages.
-     *
-     * @return one line
-     */
     synchronized String describe() {
         StringBuilder text = new StringBuilder("controllerEpoch=" + controllerEpoch + ", registered=" + registrations);
         histories.forEach((partition, history) -> {

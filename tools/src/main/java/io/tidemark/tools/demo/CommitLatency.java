@@ -8,26 +8,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * How long one record takes from the send to the acknowledgement by all in-sync replicas, when no other is under way.
- *
- * @param p50Micros half of the sends were faster, in microseconds
- * @param p99Micros 99 of 100 sends were faster, in microseconds
- */
+/** The latency from send to acknowledgement with acks ALL and one record in flight. */
 record CommitLatency(long p50Micros, long p99Micros) {
     private static final int WARM_UP_SENDS = 2_000;
     private static final int MEASURED_SENDS = 4_000;
     private static final int VALUE_SIZE = 100;
     private static final long SEND_TIMEOUT_S = 30;
 
-    /**
-     * Measures, on the caller's thread, which waits for each record.
-     *
-     * @param producer with acks ALL
-     * @param topic a topic with one partition
-     * @return what was measured
-     * @throws CommandFailure if a send fails
-     */
+    /** Measures on the calling thread, using partition 0 of the topic. */
     static CommitLatency measure(Producer producer, String topic) {
         byte[] value = new byte[VALUE_SIZE];
         long[] samplesNs = new long[MEASURED_SENDS];
@@ -51,12 +39,7 @@ record CommitLatency(long p50Micros, long p99Micros) {
         return of(samplesNs);
     }
 
-    /**
-     * Takes the percentiles.
-     *
-     * @param samplesNs one duration for each send, in nanoseconds; at least one; gets sorted
-     * @return the percentiles, by nearest rank
-     */
+    /** Computes nearest-rank percentiles. Sorts the array, which must not be empty. */
     static CommitLatency of(long[] samplesNs) {
         Arrays.sort(samplesNs);
         return new CommitLatency(percentile(samplesNs, 50), percentile(samplesNs, 99));

@@ -4,21 +4,9 @@ import io.tidemark.client.Client;
 import java.util.Collection;
 import java.util.Map;
 
-/**
- * What brokers asked of the coordination service since they started.
- *
- * @param reads keys and ranges read
- * @param writes single writes and transactions
- * @param watches watches set
- */
+/** Counts of the brokers' coordination requests. A range read or a transaction counts once. */
 record CoordinationCost(long reads, long writes, long watches) {
-    /**
-     * Asks brokers for their counters and adds them up.
-     *
-     * @param client connected to the cluster
-     * @param brokers ids of brokers that live
-     * @return the sums
-     */
+    /** Sums the counters of the given live brokers. */
     static CoordinationCost of(Client client, Collection<Integer> brokers) {
         long reads = 0;
         long writes = 0;
@@ -32,12 +20,6 @@ record CoordinationCost(long reads, long writes, long watches) {
         return new CoordinationCost(reads, writes, watches);
     }
 
-    /**
-     * Returns what was asked between two looks at the same brokers.
-     *
-     * @param before the earlier look
-     * @return the differences
-     */
     CoordinationCost since(CoordinationCost before) {
         return new CoordinationCost(reads - before.reads, writes - before.writes, watches - before.watches);
     }

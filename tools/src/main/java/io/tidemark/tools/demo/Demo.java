@@ -2,7 +2,6 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.client.Client;
 import io.tidemark.coordination.Coordination;
-import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Ports;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
@@ -13,39 +12,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
 /**
- * One run of the demo, on the calling thread: start, send, kill, recover, read back, compare. Whatever happens, no
- * process and no folder is left, unless the folders are to be kept.
+ * Runs the demo on the calling thread: start, send, kill, recover, read back, compare. Always stops its processes, and
+ * deletes its directories unless {@code --keep} is given.
  */
 final class Demo {
     private final DemoOptions options;
     private final Class<?> mainClass;
     private final Terminal terminal;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final RandomGenerator random;
     private final String runId;
 
-    /**
-     * Prepares a run.
-     *
-     * @param options what to do; without problems
-     * @param terminal where to tell
-     * @param random chooses the id of the run and ports
-     */
     Demo(DemoOptions options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.options = options;
         this.terminal = terminal;
-        this.narrator = new Narrator(terminal);
+        this.printer = new ProgressPrinter(terminal);
         this.random = random;
         this.runId = String.format("%08x", random.nextInt());
     }
 
-    /**
-     * Runs.
-     *
-     * @return true if all is right
-     * @throws CommandFailure if a step could not be done
-     */
+    /** Returns true if all checks pass. */
     boolean run() {
         DemoInput input = DemoInput.read(runId, options.input(), options.recordSize());
         RunDirectory directory = options.keep().isPresent()
@@ -54,12 +41,12 @@ final class Demo {
         Cluster cluster = openCluster(directory.path());
         AtomicBoolean isCleaned = new AtomicBoolean();
         Shutdown hook = Shutdown.onSignal(() -> {
-            narrator.fallSilent();
+            printer.mute();
             cluster.destroy();
             clean(isCleaned, cluster, directory::delete);
         });
         try {
-            narrator.tell("demo", "run %s, folder %s, input %s", runId, directory.path(), options.input());
+            printer.step("demo", "run %s, directory %s, input %s", runId, directory.path(), options.input());
             DemoResult result = run(cluster, input, directory);
             DemoReport.printTable(result, terminal.out());
             options.json().ifPresent(file -> DemoReport.writeJson(result, file));
@@ -70,7 +57,7 @@ final class Demo {
         }
     }
 
-    /** Ends what was started, once: from this thread or from that of a signal. */
+    /** Cleans up once, from either the demo's thread or the shutdown hook. */
     private static void clean(AtomicBoolean isCleaned, Cluster cluster, Runnable directoryCleaner) {
         if (isCleaned.compareAndSet(false, true)) {
             try {
@@ -83,30 +70,30 @@ final class Demo {
 
     private Cluster openCluster(Path directory) {
         if (options.coordination().equals("local")) {
-            return new LocalCluster(directory, options.brokers(), random, narrator);
+            return new LocalCluster(directory, options.brokers(), random, printer);
         }
-        CoordinationPlace place = switch (options.coordination()) {
-            case "zk" -> new ManagedZooKeeper(directory, narrator, mainClass);
-            case "etcd" -> new ManagedEtcd(directory, random, narrator);
+        CoordinationService service = switch (options.coordination()) {
+            case "zk" -> new ManagedZooKeeper(directory, printer, mainClass);
+            case "etcd" -> new ManagedEtcd(directory, random, printer);
             default -> new UserCoordination(URI.create(options.coordination()), options.security(), runId);
         };
         List<String> subcommand =
                 options.embedded() ? EmbeddedWorkload.subcommand(directory, runId, options) : List.of("broker");
         return new ProcessCluster(
-                directory, Ports.forBrokers(options.brokers(), random), place, narrator, subcommand, mainClass);
+                directory, Ports.forBrokers(options.brokers(), random), service, printer, subcommand, mainClass);
     }
 
     private DemoResult run(Cluster cluster, DemoInput input, RunDirectory directory) {
         SendLedger sent =
                 new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
         Workload workload = options.embedded()
-                ? new EmbeddedWorkload(directory.path(), cluster, input, sent, narrator)
-                : new RemoteWorkload(input, sent, narrator);
+                ? new EmbeddedWorkload(directory.path(), cluster, input, sent, printer)
+                : new RemoteWorkload(input, sent, printer);
         cluster.start();
         directory.onUsed();
         try (Coordination coordination = cluster.openCoordination();
                 ClusterWatch watch = ClusterWatch.open(coordination, DemoRun.TOPIC)) {
-            DemoRun run = new DemoRun(options, cluster, watch, input, sent, narrator);
+            DemoRun run = new DemoRun(options, cluster, watch, input, sent, printer);
             try (Client client = Client.connect(cluster.addresses())) {
                 run.createTopics(client);
                 run.sendAll(workload, client);

@@ -18,21 +18,21 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark demo}: the demo that checks itself. */
+/** {@code tidemark demo}: a self-checking failover demo. */
 @Command(
         name = "demo",
         description = {
             "Kills a broker under load and accounts for every record.",
-            "Starts brokers, sends records with acks ALL, kills a broker half-way, starts it again, reads everything"
-                    + " back, and compares the brokers' folders batch by batch. Exits with 0 only if nothing"
-                    + " acknowledged was lost, duplicated or out of order, the replicas are equal, and the kill"
-                    + " caused the change that it must cause."
+            "Starts brokers, sends records with acks ALL, kills a broker half-way, starts it again, "
+                    + "reads everything back, and compares the brokers' directories batch by batch. Exits with "
+                    + "0 only if nothing acknowledged was lost, duplicated or out of order, the replicas are "
+                    + "equal, and the kill caused the expected failover."
         },
         footerHeading = "%nExamples:%n",
         footer = {
             "  tidemark demo",
             "  tidemark demo --embedded --input access.log",
-            "  tidemark demo --kill all --keep /tmp/folders --json result.json",
+            "  tidemark demo --kill all --keep /tmp/demo --json result.json",
             "  tidemark demo --coordination etcd",
             "  tidemark demo --coordination zk://localhost:2181/test --record-size 100"
         })
@@ -47,7 +47,7 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--brokers",
             paramLabel = "N",
             defaultValue = "3",
-            description = "How many brokers (default: ${DEFAULT-VALUE}).")
+            description = "Number of brokers (default: ${DEFAULT-VALUE}).")
     private int brokers;
 
     @Option(
@@ -55,10 +55,10 @@ public final class DemoCommand implements Callable<Integer> {
             paramLabel = "zk|etcd|local|URI",
             defaultValue = "zk",
             description = {
-                "zk: a ZooKeeper server of our own, and each broker in a process of its own (default).",
-                "etcd: the same with an etcd of our own; the program etcd has to be installed.",
-                "local: all brokers in this process, around a store in memory.",
-                "URI: a fresh path in your own service, removed afterwards; each broker in a process of its own."
+                "zk: start a ZooKeeper server and one process per broker (default).",
+                "etcd: the same with etcd, which must be installed.",
+                "local: all brokers in this process, with an in-memory store.",
+                "URI: a temporary path in your own service, and one process per broker."
             })
     private String coordination = "zk";
 
@@ -82,34 +82,29 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--records",
             paramLabel = "N",
             defaultValue = "200000",
-            description = "How many records to send (default: ${DEFAULT-VALUE}).")
+            description = "Number of records to send (default: ${DEFAULT-VALUE}).")
     private int records;
 
     @Option(
             names = "--record-size",
             paramLabel = "BYTES",
-            description = "Pad or cut each value to this size (default: as long as its line).")
+            description = "Pad or truncate each value to this size (default: the length of its line).")
     private int recordSize;
 
     @Option(
             names = "--kill",
             paramLabel = "WHO",
             defaultValue = "leader",
-            description = "Who is killed half-way: leader (of partition 0), follower, controller, all, or none"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description = "The broker to kill halfway: leader (of partition 0), follower, controller, all, or none "
+                    + "(default: ${DEFAULT-VALUE}).")
     private KillMode kill = KillMode.LEADER;
 
-    @Option(names = "--keep", paramLabel = "DIR", description = "Leave the folders here; a new or empty folder.")
+    @Option(names = "--keep", paramLabel = "DIR", description = "Keep the data in this new or empty directory.")
     private @Nullable Path keep;
 
-    @Option(names = "--json", paramLabel = "FILE", description = "Write the result here too.")
+    @Option(names = "--json", paramLabel = "FILE", description = "Also write the result to this file.")
     private @Nullable Path json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     public DemoCommand(Terminal terminal, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.terminal = terminal;
@@ -146,18 +141,18 @@ public final class DemoCommand implements Callable<Integer> {
     private static Path defaultInput() {
         Path classes = Path.of(System.getProperty("java.home"), "lib", "classlist");
         if (!LocalFiles.isReadable(classes)) {
-            throw new CommandFailure(
-                    "this Java has no list of classes to send: file=" + classes + "; name a text file with --input");
+            throw new CommandFailure("the default input, the JDK's class list, is missing: file=" + classes
+                    + "; specify a text file with --input");
         }
         return classes;
     }
 
-    /** Better now than after a minute of work. */
+    /** Fails early, instead of after the whole run. */
     private static void requireWritable(DemoOptions options) {
         options.json().ifPresent(file -> {
             if (!LocalFiles.isWritable(file)) {
-                throw new CommandFailure(
-                        "cannot write the result: file=" + file + "; name a file in a writable folder with --json");
+                throw new CommandFailure("cannot write the result: file=" + file
+                        + "; specify a file in a writable directory with --json");
             }
         });
     }

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The records of a run: {@code runId|number|line}. The number makes each record unlike all others, however often its
- * line comes; the run's id tells them from those of other runs. Immutable, any thread.
+ * Generates record values from the run id, a record number and an input line, separated by vertical bars. The id and
+ * number make each value unique. Immutable.
  */
 final class DemoInput {
     private static final byte SEPARATOR = '|';
@@ -21,38 +21,23 @@ final class DemoInput {
     private final List<byte[]> lines;
     private final int recordSize;
 
-    /**
-     * Takes the lines.
-     *
-     * @param runId the id of the run
-     * @param lines at least one line
-     * @param recordSize the size of each value in bytes, padded or cut; 0 for as long as its line
-     */
+    /** Values are padded or truncated to {@code recordSize} bytes; 0 keeps whole lines. */
     DemoInput(String runId, List<byte[]> lines, int recordSize) {
         this.prefix = (runId + (char) SEPARATOR).getBytes(StandardCharsets.US_ASCII);
         this.lines = List.copyOf(lines);
         this.recordSize = recordSize;
     }
 
-    /**
-     * Reads the lines of a file.
-     *
-     * @param runId the id of the run
-     * @param file the file
-     * @param recordSize the size of each value in bytes, 0 for as long as its line
-     * @return the records
-     * @throws CommandFailure if the file cannot be read, is empty, or has a line that is too long
-     */
     static DemoInput read(String runId, Path file, int recordSize) {
-        byte[] bytes = LocalFiles.read(file, "input", "name a text file with --input");
+        byte[] bytes = LocalFiles.read(file, "input", "specify a text file with --input");
         List<byte[]> lines = split(bytes);
         if (lines.isEmpty()) {
-            throw new CommandFailure("the input has no lines: file=" + file + "; name a text file with --input");
+            throw new CommandFailure("the input has no lines: file=" + file + "; specify a text file with --input");
         }
         int longest = lines.stream().mapToInt(line -> line.length).max().orElse(0);
         if (recordSize == 0 && longest > DemoOptions.RECORD_SIZE_MAX) {
             throw new CommandFailure("a line of the input is too long: file=" + file + ", length=" + longest + ", max="
-                    + DemoOptions.RECORD_SIZE_MAX + "; cut the lines with --record-size");
+                    + DemoOptions.RECORD_SIZE_MAX + "; truncate the lines with --record-size");
         }
         return new DemoInput(runId, lines, recordSize);
     }
@@ -82,31 +67,16 @@ final class DemoInput {
         return text.toByteArray();
     }
 
-    /**
-     * How many lines there are.
-     *
-     * @return the number of different lines at most
-     */
     int lineCount() {
         return lines.size();
     }
 
-    /**
-     * The greatest size of a value.
-     *
-     * @return an upper bound in bytes
-     */
+    /** Returns an upper bound of the value size in bytes. */
     int valueSizeMax() {
         int longest = lines.stream().mapToInt(line -> line.length).max().orElse(0);
         return recordSize != 0 ? recordSize : prefix.length + 11 + longest;
     }
 
-    /**
-     * The value of a record.
-     *
-     * @param number its number, from 0
-     * @return a new array
-     */
     byte[] value(int number) {
         byte[] line = lines.get(number % lines.size());
         byte[] digits = Integer.toString(number).getBytes(StandardCharsets.US_ASCII);
@@ -121,12 +91,7 @@ final class DemoInput {
         return value;
     }
 
-    /**
-     * Which record a value is.
-     *
-     * @param value the bytes as they were read
-     * @return its number, or -1 if it is no record of this run or not the very bytes that were sent
-     */
+    /** Returns the record number, or -1 if the value is not exactly one that this run generates. */
     int numberOf(byte[] value) {
         if (value.length <= prefix.length || !Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length)) {
             return -1;

@@ -9,18 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a run of the demo does. Immutable.
+ * The options of {@link DemoCommand}. Immutable.
  *
- * @param brokers how many brokers, 1 to 9
- * @param coordination {@code zk} or {@code etcd} for a server of our own, {@code local} for one process, or a URI
- * @param security who the run is at the user's service, as settings of {@code CoordinationSecurity}
- * @param input the file whose lines are sent
- * @param records how many records are sent; the lines are repeated as needed
- * @param recordSize the size of each value in bytes, 0 for as long as its line
- * @param kill who is killed at the half
- * @param keep where the folders stay, or empty if they are removed
- * @param json where the result is written too, or empty
- * @param embedded whether each broker's process produces records through {@code Broker.client()}
+ * @param coordination {@code zk} or {@code etcd} to start a server, {@code local} for a single process, or a URI
+ * @param security {@code CoordinationSecurity} settings for the user's service
+ * @param recordSize the value size in bytes; 0 keeps whole lines
  */
 record DemoOptions(
         int brokers,
@@ -36,7 +29,7 @@ record DemoOptions(
     /** Records that must be in flight at the kill. */
     static final int IN_FLIGHT_MIN = 1_000;
 
-    /** Records of a run at most: what is known of each is kept in memory. */
+    /** Limited because the outcome of every record is kept in memory. */
     static final int RECORDS_MAX = 50_000_000;
 
     /** The largest value: a record with its overhead has to fit into a batch of the producer's default size. */
@@ -47,15 +40,11 @@ record DemoOptions(
     private static final int RECORDS_MIN_WITH_KILL = 4 * IN_FLIGHT_MIN;
     private static final int RECORD_SIZE_MIN = 32;
 
-    /**
-     * Looks for values that make no sense.
-     *
-     * @return one sentence for each problem
-     */
+    /** Returns one message per invalid option. */
     List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (brokers < 1 || brokers > BROKERS_MAX) {
-            problems.add("--brokers must lie between 1 and " + BROKERS_MAX + ": brokers=" + brokers);
+            problems.add("--brokers must be between 1 and " + BROKERS_MAX + ": brokers=" + brokers);
         }
         if (kill == KillMode.FOLLOWER && brokers < 2) {
             problems.add("--kill follower needs two brokers or more: brokers=" + brokers);
@@ -64,10 +53,10 @@ record DemoOptions(
         int recordsMinWithoutKill = embedded ? brokers * DemoRun.PARTITIONS : 1;
         int recordsMin = kill == KillMode.NONE ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
         if (records < recordsMin || records > RECORDS_MAX) {
-            problems.add("--records must lie between " + recordsMin + " and " + RECORDS_MAX + ": records=" + records);
+            problems.add("--records must be between " + recordsMin + " and " + RECORDS_MAX + ": records=" + records);
         }
         if (recordSize != 0 && (recordSize < RECORD_SIZE_MIN || recordSize > RECORD_SIZE_MAX)) {
-            problems.add("--record-size must lie between " + RECORD_SIZE_MIN + " and " + RECORD_SIZE_MAX
+            problems.add("--record-size must be between " + RECORD_SIZE_MIN + " and " + RECORD_SIZE_MAX
                     + ": recordSize=" + recordSize);
         }
         if (embedded && (coordination.equals("local") || coordination.startsWith("local:"))) {
@@ -77,7 +66,7 @@ record DemoOptions(
         if (!OWN.contains(coordination)) {
             checkUri(problems);
         } else if (!security.isEmpty()) {
-            problems.add("credentials and TLS are for a service of yours: name it with --coordination URI");
+            problems.add("credentials and TLS require an external service: specify it with --coordination URI");
         }
         return problems;
     }
@@ -87,7 +76,7 @@ record DemoOptions(
             problems.add("--coordination must be zk, etcd, local, or a URI such as zk://HOST:PORT/PATH: coordination="
                     + coordination);
         } else if (coordination.indexOf('@') >= 0) {
-            problems.add("--coordination must not hold a user; give it with --credentials-file");
+            problems.add("--coordination must not contain a user name; use --credentials-file");
         }
         try {
             CoordinationSecurity.from(security);
@@ -96,20 +85,10 @@ record DemoOptions(
         }
     }
 
-    /**
-     * How many copies each partition has.
-     *
-     * @return 3, or less if there are fewer brokers
-     */
     int replicationFactor() {
         return Math.min(brokers, 3);
     }
 
-    /**
-     * How many in-sync replicas acks ALL needs.
-     *
-     * @return 2, or 1 if there is one broker
-     */
     int minIsr() {
         return Math.min(replicationFactor(), 2);
     }

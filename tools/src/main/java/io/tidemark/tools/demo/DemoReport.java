@@ -2,7 +2,6 @@ package io.tidemark.tools.demo;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -20,12 +19,6 @@ import org.jspecify.annotations.Nullable;
 final class DemoReport {
     private DemoReport() {}
 
-    /**
-     * Prints the table.
-     *
-     * @param result the result
-     * @param out receives it
-     */
     static void printTable(DemoResult result, PrintStream out) {
         Map<String, String> rows = new LinkedHashMap<>();
         rows.put("sent", number(result.send().sent()));
@@ -88,23 +81,10 @@ final class DemoReport {
         return number(value) + " ms";
     }
 
-    /**
-     * Writes the JSON.
-     *
-     * @param result the result
-     * @param file where to
-     * @throws CommandFailure if it cannot be written
-     */
     static void writeJson(DemoResult result, Path file) {
-        LocalFiles.write(file, toJson(result), "result", "name another file with --json");
+        LocalFiles.write(file, toJson(result), "result", "specify another file with --json");
     }
 
-    /**
-     * Makes the JSON.
-     *
-     * @param result the result
-     * @return one object, on several lines
-     */
     static String toJson(DemoResult result) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(text)) {

@@ -5,16 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Everything that a run found out, and the judgement of it. Immutable.
+ * The measurements of a run and its pass criteria. Immutable.
  *
- * @param kill who was killed
- * @param send what became of the sends
- * @param reading what was read back
- * @param recovery what the outage led to; empty if nobody was killed
- * @param cluster what the brokers and their states tell
- * @param replicas what the comparison of the folders found
- * @param latency the commit latency with one record outstanding
- * @param embedded the additional figures of {@code --embedded}; empty without it
+ * @param recovery empty if no broker was killed
+ * @param embedded empty without {@code --embedded}
  */
 record DemoResult(
         KillMode kill,
@@ -35,16 +29,13 @@ record DemoResult(
     record Embedded(long localRecords, int acknowledgedToKilled, int inDoubt) {}
 
     /**
-     * What became of the sends.
+     * The producer's results.
      *
-     * @param sent records sent
-     * @param acknowledged records acknowledged
-     * @param firstFailure why the first that failed did so, or empty
-     * @param maxGapMillis the longest time without an acknowledgement in a partition while one was awaited; with a
-     *     follower killed only over the partitions in which it followed
-     * @param gapMillis the same for each partition
-     * @param recordsPerSecond acknowledged records by the time from the first send to the last acknowledgement
-     * @param recordsPerSecondBeforeKill the same up to the kill; up to the end if there was none
+     * @param maxGapMillis the longest wait for an acknowledgement in any partition; when a follower is killed, excludes
+     *     the partitions that it led
+     * @param gapMillis the longest wait in each partition
+     * @param recordsPerSecond the rate from the first send to the last acknowledgement
+     * @param recordsPerSecondBeforeKill the rate until the kill, or until the end if there was none
      */
     record Sends(
             int sent,
@@ -56,31 +47,21 @@ record DemoResult(
             long recordsPerSecondBeforeKill) {}
 
     /**
-     * What the brokers and their states tell.
+     * Partition state changes during the run. Leader epochs are for partition 0; ISR counts cover all partitions.
      *
-     * @param leaderEpochBefore leader epoch of partition 0 before the kill
-     * @param leaderEpochAfter leader epoch of partition 0 at the end
-     * @param isrShrinks how often members left the ISR, over all partitions
-     * @param isrGrows how often members joined the ISR, over all partitions
-     * @param truncations how often the brokers that ran at the end truncated a log
+     * @param truncations log truncations by the brokers that were running at the end
      */
     record ClusterChanges(
             int leaderEpochBefore, int leaderEpochAfter, int isrShrinks, int isrGrows, long truncations) {}
 
     /**
-     * What the comparison of the folders found.
+     * The result of comparing the replicas below their high watermarks.
      *
-     * @param batches batches below the high watermarks
-     * @param records records in them
      * @param difference the first difference, or empty if the replicas are equal
      */
     record Replicas(long batches, long records, Optional<String> difference) {}
 
-    /**
-     * Judges the run.
-     *
-     * @return one sentence for each thing that is not as it must be; empty if all is right
-     */
+    /** Returns one message per failed check. */
     List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (embedded.isPresent() && embedded.get().localRecords() == 0) {
@@ -91,13 +72,13 @@ record DemoResult(
                     + ", first failure=" + send.firstFailure().orElse("none"));
         }
         if (!reading.isClean()) {
-            problems.add("what was read is not what was acknowledged: lost=" + reading.lost() + ", duplicated="
+            problems.add("the records read differ from those acknowledged: lost=" + reading.lost() + ", duplicated="
                     + reading.duplicated() + ", outOfOrder=" + reading.outOfOrder() + ", misplaced="
                     + reading.misplaced() + ", foreign=" + reading.foreign());
         }
         replicas.difference().ifPresent(difference -> problems.add("the replicas differ: " + difference));
         if (replicas.difference().isEmpty() && replicas.records() != reading.read()) {
-            problems.add("the folders hold another number of records than was read: folders=" + replicas.records()
+            problems.add("the number of stored records differs from the number read: folders=" + replicas.records()
                     + ", read=" + reading.read());
         }
         recovery.ifPresent(outage -> checkOutage(outage, problems));

@@ -18,25 +18,23 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of one run against a running cluster, and what they found. Called in order by the demo's thread. */
+/** The steps of a demo against a running cluster. The demo's thread calls them in order. */
 final class DemoRun {
-    /** The topic that is sent to and compared. */
     static final String TOPIC = "demo";
 
-    /** The topic on which the commit latency is measured. */
     static final String LATENCY_TOPIC = "demo-latency";
 
     static final int PARTITIONS = 3;
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-    /** Longer than all waits of an outage together. */
+    /** Exceeds the sum of the timeouts in {@link Outage}. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(5);
 
     private final DemoOptions options;
     private final Cluster cluster;
     private final ClusterWatch watch;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final SendLedger sent;
     private final ReadLedger read;
     private @Nullable Outage outage;
@@ -50,54 +48,40 @@ final class DemoRun {
     private int leaderEpochBefore;
     private long truncations;
 
-    /**
-     * Prepares.
-     *
-     * @param options what to do
-     * @param cluster the brokers, running
-     * @param watch sees the states of {@link #TOPIC}
-     * @param input what to send
-     * @param sent the ledger that the workload fills
-     * @param narrator tells what happens
-     */
     DemoRun(
             DemoOptions options,
             Cluster cluster,
             ClusterWatch watch,
             DemoInput input,
             SendLedger sent,
-            Narrator narrator) {
+            ProgressPrinter printer) {
         this.options = options;
         this.cluster = cluster;
         this.watch = watch;
-        this.narrator = narrator;
+        this.printer = printer;
         this.sent = sent;
         this.read = new ReadLedger(sent, input);
     }
 
-    /**
-     * Creates the topics and waits until all replicas are in sync.
-     *
-     * @param client connected to the cluster
-     */
+    /** Creates the topics and waits until all replicas are in sync. */
     void createTopics(Client client) {
         Machine.await(
-                "all brokers to know each other and a controller",
+                "all brokers to register and elect a controller",
                 START_TIMEOUT,
                 () -> {
                     ClusterDescription description = client.admin().describeCluster();
                     return description.brokers().size() == options.brokers() && description.controller() >= 0;
                 },
-                this::evidence);
+                this::diagnostics);
         client.admin().createTopic(TOPIC, PARTITIONS, options.replicationFactor(), options.minIsr());
         client.admin().createTopic(LATENCY_TOPIC, 1, options.replicationFactor(), options.minIsr());
         Machine.await(
                 "all replicas of the new topic to be in sync",
                 START_TIMEOUT,
                 () -> watch.isFullyInSync(PARTITIONS),
-                this::evidence);
+                this::diagnostics);
         leaderEpochBefore = leaderEpoch();
-        narrator.tell(
+        printer.step(
                 "topic",
                 "%s: %d partitions, replication factor %d, minISR %d",
                 TOPIC,
@@ -110,7 +94,7 @@ final class DemoRun {
     void sendAll(Workload workload, Client client) {
         try (Worker worker = Worker.named("demo-recovery")) {
             sendBeganNs = Machine.nanoTime();
-            workload.sendAll(client, () -> planKill(worker), this::evidence);
+            workload.sendAll(client, () -> planKill(worker), this::diagnostics);
             if (outage != null && !outage.hasBegun()) {
                 throw new CommandFailure("there were never " + DemoOptions.IN_FLIGHT_MIN
                         + " records in flight in the second half, so no broker was killed: records=" + options.records()
@@ -125,7 +109,7 @@ final class DemoRun {
         if (options.kill() == KillMode.NONE) {
             return Optional.empty();
         }
-        Outage prepared = Outage.prepare(options.kill(), cluster, watch, narrator);
+        Outage prepared = Outage.prepare(options.kill(), cluster, watch, printer);
         leaderEpochBefore = prepared.leaderEpochBefore();
         outage = prepared;
         recovering = Optional.of(worker.prepare(prepared::recover));
@@ -142,13 +126,9 @@ final class DemoRun {
         return true;
     }
 
-    /**
-     * Reads everything back and asks the brokers for their counters.
-     *
-     * @param client connected to the cluster
-     */
+    /** Consumes all records and collects the brokers' counters. */
     void readBack(Client client) {
-        endOffsets = ReadBack.read(client, TOPIC, read, narrator, sent.sent());
+        endOffsets = ReadBack.read(client, TOPIC, read, printer, sent.sent());
         for (int broker : cluster.brokers()) {
             truncations += client.admin().brokerCounters(broker).getOrDefault("log.truncations", 0L);
         }
@@ -158,14 +138,10 @@ final class DemoRun {
         latency = Optional.of(workload.measureLatency(client));
     }
 
-    /**
-     * Compares the folders of the closed brokers and sums everything up.
-     *
-     * @return the result
-     */
+    /** Compares the replicas and builds the result. The brokers must be stopped. */
     DemoResult finish() {
         DemoResult.Replicas replicas = compareDirectories();
-        narrator.tell(
+        printer.step(
                 "compared",
                 "%,d batches on %d brokers: %s",
                 replicas.batches(),
@@ -221,7 +197,7 @@ final class DemoRun {
             for (Map.Entry<Integer, PartitionState> entry : watch.states().entrySet()) {
                 int partition = entry.getKey();
                 List<Path> directories = entry.getValue().assignment().stream()
-                        .map(broker -> cluster.dataFolder(broker).resolve(TOPIC + "-" + partition))
+                        .map(broker -> cluster.dataDirectory(broker).resolve(TOPIC + "-" + partition))
                         .toList();
                 ReplicaComparison.Result result = ReplicaComparison.compare(directories, endOffsets[partition]);
                 batches += result.batches();
@@ -234,7 +210,7 @@ final class DemoRun {
         return new DemoResult.Replicas(batches, records, difference);
     }
 
-    private String evidence() {
-        return watch.describe() + "; " + cluster.evidence();
+    private String diagnostics() {
+        return watch.describe() + "; " + cluster.diagnostics();
     }
 }

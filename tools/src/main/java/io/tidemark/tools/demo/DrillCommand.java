@@ -13,14 +13,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark drill}: measures fail-overs. */
+/** {@code tidemark drill}: measures failover time. */
 @Command(
         name = "drill",
         description = {
-            "Kills leaders again and again, and measures.",
-            "Starts three brokers, each in a process of its own, kills the leader of partitions (every second time the"
-                    + " one that is the controller too), and measures how long it takes until the coordination service"
-                    + " shows another leader of each. Exits with 0 only if 95 of 100 kills stay within the limit."
+            "Kills leaders repeatedly and measures failover time.",
+            "Starts three broker processes, kills a leader (the controller every second time), and "
+                    + "measures the time until all its partitions have a new leader in the coordination "
+                    + "service. Exits with 0 only if the 95th percentile is within the limit."
         })
 public final class DrillCommand implements Callable<Integer> {
     private final Terminal terminal;
@@ -33,21 +33,21 @@ public final class DrillCommand implements Callable<Integer> {
             names = "--coordination",
             paramLabel = "zk|etcd",
             defaultValue = "zk",
-            description = "A ZooKeeper or an etcd server of our own (default: ${DEFAULT-VALUE}).")
+            description = "The coordination server to start (default: ${DEFAULT-VALUE}).")
     private String coordination = "zk";
 
     @Option(
             names = "--kills",
             paramLabel = "N",
             defaultValue = "50",
-            description = "How many kills (default: ${DEFAULT-VALUE}).")
+            description = "Number of kills (default: ${DEFAULT-VALUE}).")
     private int kills;
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "3",
-            description = "How many partitions (default: ${DEFAULT-VALUE}).")
+            description = "Number of partitions (default: ${DEFAULT-VALUE}).")
     private int partitions;
 
     @Option(
@@ -61,14 +61,9 @@ public final class DrillCommand implements Callable<Integer> {
             names = "--limit-ms",
             paramLabel = "MS",
             defaultValue = "250",
-            description = "What 95 of 100 kills may take at most (default: ${DEFAULT-VALUE}).")
+            description = "Maximum p95 failover time (default: ${DEFAULT-VALUE}).")
     private int limitMs;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     public DrillCommand(Terminal terminal, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.terminal = terminal;

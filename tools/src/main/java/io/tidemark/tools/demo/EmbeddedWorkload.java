@@ -19,16 +19,16 @@ final class EmbeddedWorkload implements Workload {
 
     private final Cluster cluster;
     private final SendLedger ledger;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final List<HostTracker> hosts = new ArrayList<>();
     private final List<DemoResult.Embedded> killedResults = new ArrayList<>();
     private Optional<Kill> executedKill = Optional.empty();
 
     /** Creates the hosts' files; the cluster must be started afterwards. */
-    EmbeddedWorkload(Path runDirectory, Cluster cluster, DemoInput input, SendLedger ledger, Narrator narrator) {
+    EmbeddedWorkload(Path runDirectory, Cluster cluster, DemoInput input, SendLedger ledger, ProgressPrinter printer) {
         this.cluster = cluster;
         this.ledger = ledger;
-        this.narrator = narrator;
+        this.printer = printer;
         // The hosts read a copy, because the input may be a pipe or a file that is still growing.
         SharedFiles.create(inputFile(runDirectory), input.usedLines(ledger.total()));
         for (int broker : cluster.brokers()) {
@@ -51,26 +51,26 @@ final class EmbeddedWorkload implements Workload {
     }
 
     @Override
-    public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> evidence) {
-        planKill.get().ifPresent(planned -> sendUntilKilled(planned, evidence));
+    public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> diagnostics) {
+        planKill.get().ifPresent(planned -> sendUntilKilled(planned, diagnostics));
         allow(ledger.total());
-        pollUntil(() -> isComplete(ledger.total()), evidence);
+        pollUntil(() -> isComplete(ledger.total()), diagnostics);
     }
 
     /**
      * Hosts run at different speeds. Two limits ensure that each has acknowledged records before the kill, and records
      * left to send after it.
      */
-    private void sendUntilKilled(Kill kill, Supplier<String> evidence) {
+    private void sendUntilKilled(Kill kill, Supplier<String> diagnostics) {
         int warmUp = ledger.total() / 16;
         int limit = ledger.total() - ledger.total() / 8;
         allow(warmUp);
-        pollUntil(() -> isComplete(warmUp), evidence);
+        pollUntil(() -> isComplete(warmUp), diagnostics);
         allow(limit);
-        pollUntil(() -> isComplete(limit) || attempt(kill), evidence);
+        pollUntil(() -> isComplete(limit) || attempt(kill), diagnostics);
         if (executedKill.isPresent()) {
             allow(ledger.total());
-            pollUntil(() -> kill.victims().stream().noneMatch(cluster::isAlive), evidence);
+            pollUntil(() -> kill.victims().stream().noneMatch(cluster::isAlive), diagnostics);
             kill.victims().forEach(broker -> killedResults.add(host(broker).onKilled()));
             kill.recovery().start();
         }
@@ -92,7 +92,7 @@ final class EmbeddedWorkload implements Workload {
         return ledger.sent() == records && ledger.inFlight() == 0;
     }
 
-    private void pollUntil(BooleanSupplier condition, Supplier<String> evidence) {
+    private void pollUntil(BooleanSupplier condition, Supplier<String> diagnostics) {
         long lastProgressNs = Machine.nanoTime();
         do {
             requireRunningHosts();
@@ -101,7 +101,7 @@ final class EmbeddedWorkload implements Workload {
             hosts.forEach(HostTracker::poll);
             if (ledger.acknowledged() > before) {
                 lastProgressNs = Machine.nanoTime();
-                narrator.progress(
+                printer.progress(
                         "acknowledged",
                         ledger.acknowledged(),
                         ledger.total(),
@@ -109,7 +109,7 @@ final class EmbeddedWorkload implements Workload {
             } else if (Machine.nanoTime() - lastProgressNs > ACKNOWLEDGE_TIMEOUT.toNanos()) {
                 throw new CommandFailure("no host reported an acknowledgement: timeout="
                         + ACKNOWLEDGE_TIMEOUT.toSeconds() + "s, sent=" + ledger.sent() + ", acked="
-                        + ledger.acknowledged() + ", firstFailure=" + ledger.firstFailure() + "; " + evidence.get());
+                        + ledger.acknowledged() + ", firstFailure=" + ledger.firstFailure() + "; " + diagnostics.get());
             }
         } while (!condition.getAsBoolean());
     }
@@ -127,7 +127,7 @@ final class EmbeddedWorkload implements Workload {
         }
         for (int broker : cluster.brokers()) {
             if (!cluster.isAlive(broker) && !restarting.contains(broker)) {
-                throw new CommandFailure("a host exited unexpectedly: broker=" + broker + "; " + cluster.evidence());
+                throw new CommandFailure("a host exited unexpectedly: broker=" + broker + "; " + cluster.diagnostics());
             }
         }
     }
@@ -163,7 +163,7 @@ final class EmbeddedWorkload implements Workload {
                             .leader();
                     return leader[0] > 0;
                 },
-                cluster::evidence);
+                cluster::diagnostics);
         HostChannel channel = host(leader[0]).channel();
         channel.requestLatency();
         Machine.await(
@@ -173,7 +173,7 @@ final class EmbeddedWorkload implements Workload {
                     requireRunningHosts();
                     return channel.latency().isPresent();
                 },
-                cluster::evidence);
+                cluster::diagnostics);
         return channel.latency().orElseThrow();
     }
 

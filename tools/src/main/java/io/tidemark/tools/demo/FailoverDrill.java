@@ -18,17 +18,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
 /**
- * Kills the leader of partitions again and again, each broker a process of its own, and measures how long it takes
- * until the coordination service shows another leader of each. Every second victim is the controller too. Sessions live
- * so long that what happens in time happens because the others found the process dead.
+ * Repeatedly kills a leader's process and measures the time until all its partitions have a new leader in the
+ * coordination service. Every second kill targets the controller. The session TTL is long, so a fast failover must come
+ * from failure detection and not from session expiry.
  */
 final class FailoverDrill {
     private static final String TOPIC = "drill";
     private static final Duration WAIT = Duration.ofMinutes(3);
-    /** Rest before each kill: a process that has just started compiles its code, which costs its neighbours time. */
-    private static final long REST_NS = TimeUnit.SECONDS.toNanos(2);
+    /** Pause before each kill, so that JIT compilation in a restarted broker does not distort the measurement. */
+    private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Calls of a fail-over that have nothing to do with the number of partitions: elections, registrations. */
+    /** Allowance for requests that do not depend on the partition count, such as elections and registrations. */
     private static final int CALLS_FREE = 20;
 
     private static final int WATCHES_MAX = 8;
@@ -38,55 +38,38 @@ final class FailoverDrill {
     private final Options options;
     private final Class<?> mainClass;
     private final Terminal terminal;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final RandomGenerator random;
 
     /**
-     * What to do.
+     * The options of {@link DrillCommand}.
      *
-     * @param isEtcd whether the coordination service is an etcd of our own, else a ZooKeeper
-     * @param partitions number of partitions, each on three brokers, 1 to 10 000
-     * @param kills number of kills, at least 1
-     * @param sessionTtl time to live of the brokers' sessions
-     * @param limit what 95 of 100 kills may take at most
+     * @param limit the maximum p95 failover time
      */
     record Options(boolean isEtcd, int partitions, int kills, Duration sessionTtl, Duration limit) {}
 
-    /** One kill. */
     private record Sample(boolean isController, int partitions, long lastNs, CoordinationCost cost) {}
 
-    /**
-     * Prepares a drill.
-     *
-     * @param options what to do
-     * @param terminal where to tell
-     * @param random chooses ports
-     */
     FailoverDrill(Options options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.options = options;
         this.terminal = terminal;
-        this.narrator = new Narrator(terminal);
+        this.printer = new ProgressPrinter(terminal);
         this.random = random;
     }
 
-    /**
-     * Runs.
-     *
-     * @return true if 95 of 100 kills took no longer than the limit
-     * @throws CommandFailure if a step could not be done
-     */
+    /** Returns true if the p95 failover time and the coordination request counts are within their limits. */
     boolean run() {
         RunDirectory directory = RunDirectory.temporary();
-        CoordinationPlace place = options.isEtcd()
-                ? new ManagedEtcd(directory.path(), random, narrator)
-                : new ManagedZooKeeper(directory.path(), narrator, mainClass);
+        CoordinationService service = options.isEtcd()
+                ? new ManagedEtcd(directory.path(), random, printer)
+                : new ManagedZooKeeper(directory.path(), printer, mainClass);
         long ttlMs = options.sessionTtl().toMillis();
         ProcessCluster cluster = new ProcessCluster(
                 directory.path(),
                 Ports.forBrokers(3, random),
-                place,
-                narrator,
+                service,
+                printer,
                 List.of(
                         "broker",
                         "--set",
@@ -96,7 +79,7 @@ final class FailoverDrill {
                 mainClass);
         AtomicBoolean isCleaned = new AtomicBoolean();
         Shutdown hook = Shutdown.onSignal(() -> {
-            narrator.fallSilent();
+            printer.mute();
             cluster.destroy();
             clean(isCleaned, cluster, directory);
         });
@@ -124,7 +107,7 @@ final class FailoverDrill {
                 ClusterWatch watch = ClusterWatch.open(coordination, TOPIC);
                 Client client = Client.connect(cluster.addresses())) {
             Machine.await(
-                    "all brokers to know each other and a controller",
+                    "all brokers to register and elect a controller",
                     WAIT,
                     () -> {
                         ClusterDescription description = client.admin().describeCluster();
@@ -134,16 +117,16 @@ final class FailoverDrill {
             client.admin().createTopic(TOPIC, options.partitions(), 3, 2);
             List<Sample> samples = new ArrayList<>();
             for (int i = 0; i < options.kills(); i++) {
-                awaitWhole(watch);
+                awaitFullIsr(watch);
                 awaitPreferred(client, watch);
-                Machine.park(REST_NS);
+                Machine.park(PAUSE_NS);
                 samples.add(kill(cluster, client, watch, i % 2 == 1));
             }
             return report(samples);
         }
     }
 
-    private void awaitWhole(ClusterWatch watch) {
+    private void awaitFullIsr(ClusterWatch watch) {
         Machine.await(
                 "all replicas to be in sync",
                 WAIT,
@@ -151,7 +134,7 @@ final class FailoverDrill {
                 () -> "partitions=" + options.partitions());
     }
 
-    /** So that every broker leads something, whichever is killed next. */
+    /** Ensures that every broker leads a partition before the next kill. */
     private static void awaitPreferred(Client client, ClusterWatch watch) {
         Machine.await(
                 "the preferred leaders to lead",
@@ -183,7 +166,8 @@ final class FailoverDrill {
             }
         }
         if (epochs.isEmpty()) {
-            throw new CommandFailure("the victim leads nothing: broker=" + victim + ", " + watch.describe());
+            throw new CommandFailure(
+                    "the broker to kill leads no partitions: broker=" + victim + ", " + watch.describe());
         }
         List<Integer> others =
                 cluster.brokers().stream().filter(broker -> broker != victim).toList();
@@ -191,12 +175,12 @@ final class FailoverDrill {
         long beganNs = Machine.nanoTime();
         cluster.kill(victim);
         Machine.await(
-                "another leader of every partition of broker " + victim,
+                "a new leader for every partition of broker " + victim,
                 WAIT,
                 () -> epochs.entrySet().stream()
                         .allMatch(entry -> watch.firstSeenAfterEpoch(entry.getKey(), entry.getValue())
                                 .isPresent()),
-                cluster::evidence);
+                cluster::diagnostics);
         long lastNs = epochs.entrySet().stream()
                 .mapToLong(entry -> watch.firstSeenAfterEpoch(entry.getKey(), entry.getValue())
                                 .orElseThrow()
@@ -204,9 +188,9 @@ final class FailoverDrill {
                 .max()
                 .orElseThrow();
         CoordinationCost cost = CoordinationCost.of(client, others).since(before);
-        narrator.tell(
+        printer.step(
                 "killed",
-                "broker %d%s: %d partitions have another leader after %d ms; coordination: %s",
+                "broker %d%s: %d partitions have a new leader after %d ms; coordination: %s",
                 victim,
                 isController ? " (controller)" : "",
                 epochs.size(),
@@ -234,9 +218,8 @@ final class FailoverDrill {
     }
 
     /**
-     * Every partition changes, since each has a replica on the victim: one write for each, and as many again for those
-     * that a leader and the controller wanted to change at the same time. The number of watches does not depend on
-     * them.
+     * Every partition has a replica on the killed broker. Allows one write per partition, and one more for a conflict
+     * between its leader and the controller. The number of watches must be constant.
      */
     private boolean isCheap(Sample sample) {
         long bound = 2L * options.partitions() + CALLS_FREE;
@@ -259,7 +242,7 @@ final class FailoverDrill {
         }
     }
 
-    /** The least time that so many of a hundred kills did not exceed. */
+    /** Returns the nearest-rank percentile in nanoseconds. */
     private static long percentile(List<Sample> samples, int percent) {
         long[] sorted = samples.stream().mapToLong(Sample::lastNs).sorted().toArray();
         int index = (int) Math.ceil(sorted.length * percent / 100.0) - 1;

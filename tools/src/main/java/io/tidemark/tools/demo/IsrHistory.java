@@ -10,8 +10,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The states of one partition, in the order in which they were seen in the coordination service. A watch may skip
- * states between two that it shows, so that counts are lower bounds. Not thread-safe.
+ * The observed states of one partition, in order. A watch may skip states, so counts are lower bounds. Not thread-safe.
  */
 final class IsrHistory {
     private static final int STATES_MAX = 10_000;
@@ -20,20 +19,10 @@ final class IsrHistory {
     private int shrinks;
     private int grows;
 
-    /**
-     * A state and when it was seen.
-     *
-     * @param state the state
-     * @param atNs the time, in nanoseconds
-     */
+    /** A state and the time it was observed. */
     record Seen(PartitionState state, long atNs) {}
 
-    /**
-     * A state was seen. One that is not newer than the last is left out.
-     *
-     * @param state the state
-     * @param nowNs the time
-     */
+    /** Records a state if it is newer than the last one. */
     void onState(PartitionState state, long nowNs) {
         if (!states.isEmpty()) {
             PartitionState last = last();
@@ -51,30 +40,11 @@ final class IsrHistory {
         states.add(new Seen(state, nowNs));
     }
 
-    /**
-     * Tells whether a state was seen at all.
-     *
-     * @return false before the first
-     */
-    boolean isEmpty() {
-        return states.isEmpty();
-    }
-
-    /**
-     * The latest state.
-     *
-     * @return the state; there must be one
-     */
     PartitionState last() {
         return states.get(states.size() - 1).state();
     }
 
-    /**
-     * When a leader of a later epoch was seen first.
-     *
-     * @param leaderEpoch the epoch before
-     * @return the time, or empty if no later epoch was seen
-     */
+    /** Returns when a higher leader epoch was first seen, in nanoseconds. */
     OptionalLong firstSeenAfterEpoch(int leaderEpoch) {
         return states.stream()
                 .filter(seen -> seen.state().leaderEpoch() > leaderEpoch)
@@ -82,29 +52,16 @@ final class IsrHistory {
                 .findFirst();
     }
 
-    /**
-     * How often a member left the in-sync replicas, by (broker, incarnation).
-     *
-     * @return the number of changes that dropped one or more
-     */
+    /** Returns how many changes removed a (broker, incarnation) pair from the ISR. */
     int shrinks() {
         return shrinks;
     }
 
-    /**
-     * How often a member joined the in-sync replicas, by (broker, incarnation).
-     *
-     * @return the number of changes that added one or more
-     */
+    /** Returns how many changes added a (broker, incarnation) pair to the ISR. */
     int grows() {
         return grows;
     }
 
-    /**
-     * All states in order, for messages.
-     *
-     * @return an unmodifiable view
-     */
     List<Seen> states() {
         return Collections.unmodifiableList(states);
     }

@@ -1,15 +1,15 @@
 package io.tidemark.tools.demo;
 
-/** Who is killed at the half of the run. */
+/** Selects the brokers to kill halfway through a run. */
 public enum KillMode {
     /** The leader of partition 0. */
     LEADER,
-    /** A broker that follows in partition 0. */
+    /** A follower of partition 0. */
     FOLLOWER,
-    /** The broker that is controller. */
+    /** The active controller. */
     CONTROLLER,
     /** All brokers at once. */
     ALL,
-    /** Nobody. */
+    /** No broker. */
     NONE
 }

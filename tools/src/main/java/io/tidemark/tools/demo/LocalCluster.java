@@ -19,32 +19,23 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Brokers inside this process, around one coordination store in memory. A kill is {@link Broker#abort}, behind a client
- * of the store that is cut off, so that its session runs out: connections are reset and nothing is flushed.
+ * In-process brokers that share an in-memory coordination store. A kill partitions the broker from the store, so that
+ * its session expires, and calls {@link Broker#abort}, which resets connections and flushes nothing.
  */
 final class LocalCluster implements Cluster {
     private final Path directory;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final LocalStore store = LocalStore.create();
     private final Map<Integer, Integer> ports;
     private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
     private final Queue<Coordination> dead = new ConcurrentLinkedQueue<>();
     private volatile boolean isDestroyed;
 
-    /** A broker and its client of the store. */
     private record Running(Broker broker, Coordination coordination) {}
 
-    /**
-     * Prepares.
-     *
-     * @param directory where the brokers keep their folders
-     * @param count how many brokers
-     * @param random chooses ports
-     * @param narrator tells what is started
-     */
-    LocalCluster(Path directory, int count, RandomGenerator random, Narrator narrator) {
+    LocalCluster(Path directory, int count, RandomGenerator random, ProgressPrinter printer) {
         this.directory = directory;
-        this.narrator = narrator;
+        this.printer = printer;
         this.ports = Ports.forBrokers(count, random);
     }
 
@@ -56,7 +47,7 @@ final class LocalCluster implements Cluster {
 
     private void startBroker(int broker) {
         if (isDestroyed) {
-            throw new CommandFailure("cannot start broker " + broker + ": the demo is ending");
+            throw new CommandFailure("cannot start broker " + broker + ": the demo is shutting down");
         }
         int port = Objects.requireNonNull(ports.get(broker));
         Coordination coordination = store.connect(CoordinationConfig.builder()
@@ -65,14 +56,14 @@ final class LocalCluster implements Cluster {
         Broker started = Broker.start(
                 BrokerConfig.builder()
                         .brokerId(broker)
-                        .dataDirectory(dataFolder(broker))
+                        .dataDirectory(dataDirectory(broker))
                         .coordination("local:")
                         .host("127.0.0.1")
                         .port(port)
                         .build(),
                 coordination);
         running.put(broker, new Running(started, coordination));
-        narrator.tell("broker " + broker, "127.0.0.1:%d, in this process", port);
+        printer.step("broker " + broker, "127.0.0.1:%d, in this process", port);
     }
 
     @Override
@@ -95,7 +86,7 @@ final class LocalCluster implements Cluster {
     public void kill(int broker) {
         Running killed = running.remove(broker);
         if (killed != null) {
-            // The session of a dead process is not renewed any more; that of an aborted broker would be.
+            // Without the partition, an aborted broker's session would still be renewed.
             store.faults().partition(killed.coordination());
             killed.broker().abort();
             dead.add(killed.coordination());
@@ -113,12 +104,12 @@ final class LocalCluster implements Cluster {
     }
 
     @Override
-    public Path dataFolder(int broker) {
+    public Path dataDirectory(int broker) {
         return directory.resolve("broker-" + broker);
     }
 
     @Override
-    public String evidence() {
+    public String diagnostics() {
         return "running brokers=" + running.keySet();
     }
 

@@ -20,33 +20,27 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/** An etcd of the run's own, in a process of its own, with its data in the run's folder. */
-final class ManagedEtcd implements CoordinationPlace {
+/** An etcd child process that stores its data in the run directory. */
+final class ManagedEtcd implements CoordinationService {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final RandomGenerator random;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private String uri = "";
 
-    /**
-     * Prepares.
-     *
-     * @param directory the run's folder
-     * @param random chooses ports
-     * @param narrator tells what is started
-     */
-    ManagedEtcd(Path directory, RandomGenerator random, Narrator narrator) {
+    ManagedEtcd(Path directory, RandomGenerator random, ProgressPrinter printer) {
         this.directory = directory;
         this.random = random;
-        this.narrator = narrator;
+        this.printer = printer;
     }
 
     @Override
     public void start(Starter starter) {
         Path program = Programs.find("etcd")
-                .orElseThrow(() -> new CommandFailure("the program etcd is not on the PATH; install it (Debian: apt-get"
-                        + " install etcd-server), or name an etcd of yours: --coordination etcd://HOST:PORT/PATH"));
+                .orElseThrow(() ->
+                        new CommandFailure("the program etcd is not on the PATH; install it (Debian: apt-get install "
+                                + "etcd-server), or use an existing server: --coordination etcd://HOST:PORT/PATH"));
         Directories.create(directory.resolve("logs"));
         String client = "http://127.0.0.1:" + Ports.findFree(random);
         String peer = "http://127.0.0.1:" + Ports.findFree(random);
@@ -70,27 +64,27 @@ final class ManagedEtcd implements CoordinationPlace {
         String address = client.substring("http://".length());
         uri = "etcd://" + address + "/tidemark";
         awaitServing(server);
-        narrator.tell("etcd", "%s, pid %d", address, server.pid());
+        printer.step("etcd", "%s, pid %d", address, server.pid());
     }
 
     private void awaitServing(ChildProcess server) {
-        CoordinationConfig patient =
+        CoordinationConfig config =
                 CoordinationConfig.builder().operationTimeout(START_TIMEOUT).build();
-        try (Coordination client = Coordinations.open(URI.create(uri), patient)) {
-            CompletableFuture<Listing> answer =
+        try (Coordination client = Coordinations.open(URI.create(uri), config)) {
+            CompletableFuture<Listing> reply =
                     client.list(Key.ROOT, ReadMode.LINEARIZABLE).toCompletableFuture();
             Machine.await(
                     "etcd to be ready",
                     START_TIMEOUT,
                     () -> {
                         if (!server.isAlive()) {
-                            throw new CommandFailure("etcd ended before it was ready; " + server.tail());
+                            throw new CommandFailure("etcd exited before it was ready; " + server.tail());
                         }
-                        return answer.isDone();
+                        return reply.isDone();
                     },
                     server::tail);
-            if (answer.isCompletedExceptionally()) {
-                throw new CommandFailure("etcd does not answer; " + server.tail());
+            if (reply.isCompletedExceptionally()) {
+                throw new CommandFailure("etcd is not responding; " + server.tail());
             }
         }
     }
@@ -110,7 +104,7 @@ final class ManagedEtcd implements CoordinationPlace {
         return Coordinations.open(URI.create(uri), CoordinationConfig.defaults());
     }
 
-    /** Nothing to remove: the server and its folder end with the run. */
+    /** The server and its data are removed with the run. */
     @Override
     public void close() {}
 }

@@ -11,27 +11,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A ZooKeeper server of the run's own, in a process of its own, with its data in the run's folder. */
-final class ManagedZooKeeper implements CoordinationPlace {
+/** A ZooKeeper child process that stores its data in the run directory. */
+final class ManagedZooKeeper implements CoordinationService {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> JVM_OPTIONS =
             List.of("-Xms32m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dtidemark.log.level=WARN");
 
     private final Path directory;
     private final Class<?> mainClass;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private String uri = "";
 
-    /**
-     * Prepares.
-     *
-     * @param directory the run's folder
-     * @param narrator tells what is started
-     */
-    ManagedZooKeeper(Path directory, Narrator narrator, Class<?> mainClass) {
+    ManagedZooKeeper(Path directory, ProgressPrinter printer, Class<?> mainClass) {
         this.mainClass = mainClass;
         this.directory = directory;
-        this.narrator = narrator;
+        this.printer = printer;
     }
 
     @Override
@@ -47,7 +41,7 @@ final class ManagedZooKeeper implements CoordinationPlace {
                 directory.resolve("logs").resolve("zookeeper.log")));
         String address = server.awaitLine(ZooKeeperCommand.READY, START_TIMEOUT);
         uri = "zk://" + address + "/tidemark";
-        narrator.tell("zookeeper", "%s, pid %d", address, server.pid());
+        printer.step("zookeeper", "%s, pid %d", address, server.pid());
     }
 
     @Override
@@ -65,7 +59,7 @@ final class ManagedZooKeeper implements CoordinationPlace {
         return Coordinations.open(URI.create(uri), CoordinationConfig.defaults());
     }
 
-    /** Nothing to remove: the server and its folder end with the run. */
+    /** The server and its data are removed with the run. */
     @Override
     public void close() {}
 }

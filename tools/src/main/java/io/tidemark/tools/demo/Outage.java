@@ -13,9 +13,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The middle of a run: who is killed, what has to change because of it, the restart, and the way back. The sender's
- * thread calls {@link #prepare} and, under load, {@link #begin}; {@link #recover} runs on a thread of its own,
- * while the sending goes on.
+ * Kills brokers, waits for the failover and restarts them. The sender's thread calls {@link #prepare} and {@link
+ * #begin}; {@link #recover} runs on another thread while sending continues.
  */
 final class Outage {
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
@@ -24,7 +23,7 @@ final class Outage {
     private final KillMode mode;
     private final Cluster cluster;
     private final ClusterWatch watch;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final List<Integer> victims;
     private final Map<Integer, PartitionState> before;
     private final long controllerEpochBefore;
@@ -32,15 +31,11 @@ final class Outage {
     private int inFlightAtKill;
 
     /**
-     * What the outage led to.
+     * The measurements of an outage.
      *
-     * @param victims the brokers that were killed
-     * @param inFlightAtKill records in flight when the signal was sent
-     * @param newLeaderMillis from the kill until each partition that a victim led had a leader of a new epoch; empty
-     *     if they led none
-     * @param fullIsrMillis from the restart until every replica was in sync again
-     * @param controllerEpochBefore the controller's epoch before the kill
-     * @param controllerEpochAfter the controller's epoch at the end
+     * @param newLeaderMillis from the kill until every affected partition had a new leader epoch; empty if no leader
+     *     was killed
+     * @param fullIsrMillis from the restart until every replica was in sync
      */
     record Recovery(
             List<Integer> victims,
@@ -50,40 +45,26 @@ final class Outage {
             long controllerEpochBefore,
             long controllerEpochAfter) {}
 
-    private Outage(KillMode mode, Cluster cluster, ClusterWatch watch, Narrator narrator) {
+    private Outage(KillMode mode, Cluster cluster, ClusterWatch watch, ProgressPrinter printer) {
         this.mode = mode;
         this.cluster = cluster;
         this.watch = watch;
-        this.narrator = narrator;
+        this.printer = printer;
         this.before = watch.states();
         this.controllerEpochBefore = watch.controllerEpoch();
         this.victims = chooseVictims(watch.controller());
     }
 
-    /**
-     * Chooses whom to kill, and notes how things are before.
-     *
-     * @param mode who
-     * @param cluster the brokers
-     * @param watch sees the states
-     * @param narrator tells what happens
-     * @return the outage, not yet begun
-     * @throws CommandFailure if there is nobody to kill
-     */
-    static Outage prepare(KillMode mode, Cluster cluster, ClusterWatch watch, Narrator narrator) {
-        return new Outage(mode, cluster, watch, narrator);
+    /** Chooses the brokers to kill and captures the current partition states. */
+    static Outage prepare(KillMode mode, Cluster cluster, ClusterWatch watch, ProgressPrinter printer) {
+        return new Outage(mode, cluster, watch, printer);
     }
 
-    /**
-     * Kills, at once.
-     *
-     * @param inFlight how many records are in flight
-     */
     void begin(int inFlight) {
         killedAtNs = Machine.nanoTime();
         inFlightAtKill = inFlight;
         victims.forEach(cluster::kill);
-        narrator.tell(
+        printer.step(
                 "kill",
                 "broker %s (%s) with %,d records in flight",
                 victims,
@@ -99,11 +80,6 @@ final class Outage {
         return victims;
     }
 
-    /**
-     * When the kill was.
-     *
-     * @return the time in nanoseconds
-     */
     long killedAtNs() {
         return killedAtNs;
     }
@@ -122,7 +98,7 @@ final class Outage {
         };
     }
 
-    /** A follower of partition 0: one that leads nothing, else one that is not controller, else any. */
+    /** Chooses a follower of partition 0, preferring one that leads nothing, then one that is not the controller. */
     private int chooseFollower(PartitionState first, int controller) {
         List<Integer> followers = new ArrayList<>(first.assignment());
         followers.remove(Integer.valueOf(first.leader().broker()));
@@ -139,47 +115,33 @@ final class Outage {
         return before.values().stream().anyMatch(state -> state.leader().broker() == broker);
     }
 
-    /**
-     * Tells whether a partition lost its leader.
-     *
-     * @param partition the partition
-     * @return true if a victim led it at the kill
-     */
+    /** Returns true if a killed broker led the partition. */
     boolean hasLostLeader(int partition) {
         PartitionState state = before.get(partition);
         return state != null && victims.contains(state.leader().broker());
     }
 
-    /**
-     * The epoch of partition 0 before the kill.
-     *
-     * @return the leader epoch
-     */
+    /** Returns the leader epoch of partition 0 before the kill. */
     int leaderEpochBefore() {
         PartitionState first = before.get(0);
         return first == null ? -1 : first.leaderEpoch();
     }
 
-    /**
-     * Waits for the change that the kill must cause, starts the victims again, and waits until all is as before.
-     *
-     * @return what was measured
-     * @throws CommandFailure if one of the changes does not come
-     */
+    /** Waits for the failover, restarts the killed brokers, and waits until they rejoin every ISR. */
     Recovery recover() {
-        if (!isEverybodyDead()) {
-            Machine.await("the change that the kill must cause", CHANGE_TIMEOUT, this::hasChanged, this::evidence);
-            narrator.tell("change", "seen after %,d ms: %s", millisSinceKill(Machine.nanoTime()), watch.describe());
+        if (!areAllKilled()) {
+            Machine.await("the failover", CHANGE_TIMEOUT, this::hasChanged, this::diagnostics);
+            printer.step("change", "seen after %,d ms: %s", millisSinceKill(Machine.nanoTime()), watch.describe());
         }
         long restartedAtNs = Machine.nanoTime();
         victims.forEach(cluster::restart);
         Machine.await(
-                "the return of the killed brokers into every ISR",
+                "the killed brokers to rejoin every ISR",
                 FULL_ISR_TIMEOUT,
                 () -> watch.isFullyInSync(before.size()) && newLeaderMillis().isPresent() == hasLostAnyLeader(),
-                this::evidence);
+                this::diagnostics);
         long fullIsrMillis = TimeUnit.NANOSECONDS.toMillis(Machine.nanoTime() - restartedAtNs);
-        narrator.tell("full ISR", "%,d ms after the restart", fullIsrMillis);
+        printer.step("full ISR", "%,d ms after the restart", fullIsrMillis);
         return new Recovery(
                 victims,
                 inFlightAtKill,
@@ -189,7 +151,7 @@ final class Outage {
                 watch.controllerEpoch());
     }
 
-    private boolean isEverybodyDead() {
+    private boolean areAllKilled() {
         return victims.size() == cluster.brokers().size();
     }
 
@@ -197,7 +159,7 @@ final class Outage {
         return before.keySet().stream().anyMatch(this::hasLostLeader);
     }
 
-    /** With a follower killed, its partitions go on; those that it happened to lead are helped by its restart. */
+    /** When a follower is killed, the partitions that it led are not awaited before its restart. */
     private boolean hasChanged() {
         Map<Integer, PartitionState> now = watch.states();
         for (Map.Entry<Integer, PartitionState> entry : before.entrySet()) {
@@ -245,7 +207,7 @@ final class Outage {
         return TimeUnit.NANOSECONDS.toMillis(atNs - killedAtNs);
     }
 
-    private String evidence() {
-        return watch.describe() + "; " + cluster.evidence();
+    private String diagnostics() {
+        return watch.describe() + "; " + cluster.diagnostics();
     }
 }

@@ -14,20 +14,20 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Brokers in processes of their own, which are killed with SIGKILL. */
+/** Brokers in child processes, which are killed with SIGKILL. */
 final class ProcessCluster implements Cluster {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DESTROY_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Small heaps: a broker's records live in mapped files. One collector thread each: they share few processors. */
+    /** Heaps are small because records are in mapped files. Serial GC, because the brokers share few CPUs. */
     private static final List<String> JVM_OPTIONS =
             List.of("-Xms64m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dtidemark.log.level=INFO");
 
     private final Path directory;
     private final Class<?> mainClass;
-    private final Narrator narrator;
-    private final CoordinationPlace place;
+    private final ProgressPrinter printer;
+    private final CoordinationService service;
     private final List<String> subcommand;
     private final Map<Integer, Integer> ports;
     private final Map<Integer, ChildProcess> children = new ConcurrentSkipListMap<>();
@@ -38,27 +38,27 @@ final class ProcessCluster implements Cluster {
      * Creates a cluster without starting it.
      *
      * @param ports the port of each broker, by id
-     * @param place the coordination service; closed with the cluster
+     * @param service the coordination service; closed with the cluster
      * @param subcommand {@code broker} or a command that extends it, with any additional options
      */
     ProcessCluster(
             Path directory,
             Map<Integer, Integer> ports,
-            CoordinationPlace place,
-            Narrator narrator,
+            CoordinationService service,
+            ProgressPrinter printer,
             List<String> subcommand,
             Class<?> mainClass) {
         this.mainClass = mainClass;
         this.directory = directory;
-        this.place = place;
-        this.narrator = narrator;
+        this.service = service;
+        this.printer = printer;
         this.subcommand = List.copyOf(subcommand);
         this.ports = ports;
     }
 
     @Override
     public void start() {
-        place.start(new CoordinationPlace.Starter() {
+        service.start(new CoordinationService.Starter() {
             @Override
             public ChildProcess start(ChildProcess.Command command) {
                 return startChild(command.name(), () -> ChildProcess.start(command));
@@ -73,10 +73,10 @@ final class ProcessCluster implements Cluster {
         children.forEach(this::awaitReady);
     }
 
-    /** Starts a child unless everything has been destroyed; the lock makes sure that no child escapes. */
+    /** Synchronized with {@link #destroy}, so that no child starts after it. */
     private synchronized ChildProcess startChild(String name, Supplier<ChildProcess> starter) {
         if (isDestroyed) {
-            throw new CommandFailure("cannot start " + name + ": the demo is ending");
+            throw new CommandFailure("cannot start " + name + ": the demo is shutting down");
         }
         ChildProcess child = starter.get();
         all.add(child);
@@ -91,15 +91,15 @@ final class ProcessCluster implements Cluster {
                 "--id",
                 Integer.toString(broker),
                 "--data",
-                dataFolder(broker).toString(),
+                dataDirectory(broker).toString(),
                 "--coordination",
-                place.uri(),
+                service.uri(),
                 "--host",
                 "127.0.0.1",
                 "--port",
                 Integer.toString(port(broker))));
-        // The names of files, not what is in them.
-        place.security()
+        // These settings contain file names, not secrets.
+        service.security()
                 .forEach((name, value) -> arguments.addAll(List.of("--set", "coordination." + name + "=" + value)));
         ChildProcess.Command command = new ChildProcess.Command(
                 "broker " + broker,
@@ -113,7 +113,7 @@ final class ProcessCluster implements Cluster {
 
     private void awaitReady(int broker, ChildProcess child) {
         child.awaitLine("ready broker=" + broker + " ", START_TIMEOUT);
-        narrator.tell("broker " + broker, "127.0.0.1:%d, pid %d", port(broker), child.pid());
+        printer.step("broker " + broker, "127.0.0.1:%d, pid %d", port(broker), child.pid());
     }
 
     private int port(int broker) {
@@ -136,7 +136,7 @@ final class ProcessCluster implements Cluster {
 
     @Override
     public Coordination openCoordination() {
-        return place.open();
+        return service.open();
     }
 
     @Override
@@ -152,7 +152,7 @@ final class ProcessCluster implements Cluster {
     @Override
     public void restart(int broker) {
         if (!child(broker).awaitEnd(DESTROY_TIMEOUT)) {
-            throw new CommandFailure("broker " + broker + " did not end after SIGKILL: pid="
+            throw new CommandFailure("broker " + broker + " did not exit after SIGKILL: pid="
                     + child(broker).pid());
         }
         startBroker(broker);
@@ -160,12 +160,12 @@ final class ProcessCluster implements Cluster {
     }
 
     @Override
-    public Path dataFolder(int broker) {
+    public Path dataDirectory(int broker) {
         return directory.resolve("broker-" + broker);
     }
 
     @Override
-    public String evidence() {
+    public String diagnostics() {
         return children.values().stream()
                 .filter(child -> !child.isAlive())
                 .map(ChildProcess::tail)
@@ -199,7 +199,7 @@ final class ProcessCluster implements Cluster {
     public void close() {
         children.values().forEach(ChildProcess::kill);
         children.values().forEach(child -> child.awaitEnd(DESTROY_TIMEOUT));
-        place.close();
+        service.close();
         destroy();
     }
 }

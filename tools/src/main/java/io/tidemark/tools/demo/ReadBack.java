@@ -15,17 +15,12 @@ final class ReadBack {
     private ReadBack() {}
 
     /**
-     * Reads all records from the beginning to the high watermarks of this moment.
+     * Reads up to the current high watermarks and returns the end offset of each partition.
      *
-     * @param client connected to the cluster
-     * @param topic the topic
-     * @param ledger judges what is read
-     * @param narrator tells the progress
-     * @param expected how many records there should be, for the progress
-     * @return the end offset of each partition
-     * @throws CommandFailure if no record comes for a while though the end is not reached
+     * @param expected the expected record count, for progress output
+     * @throws CommandFailure if the consumer stalls
      */
-    static long[] read(Client client, String topic, ReadLedger ledger, Narrator narrator, int expected) {
+    static long[] read(Client client, String topic, ReadLedger ledger, ProgressPrinter printer, int expected) {
         int partitions = client.admin().describeTopic(topic).partitions().size();
         try (Consumer consumer = client.consumer()) {
             consumer.assign(topic);
@@ -41,9 +36,9 @@ final class ReadBack {
                     }
                     lastProgressNs = Machine.nanoTime();
                 }
-                narrator.progress("read", ledger.read(), expected, "records");
+                printer.progress("read", ledger.read(), expected, "records");
                 if (Machine.nanoTime() - lastProgressNs > IDLE_MAX.toNanos()) {
-                    throw new CommandFailure("no record came for " + IDLE_MAX.toSeconds()
+                    throw new CommandFailure("no record arrived for " + IDLE_MAX.toSeconds()
                             + "s while reading back: read=" + ledger.read() + ", expected=" + expected);
                 }
             }

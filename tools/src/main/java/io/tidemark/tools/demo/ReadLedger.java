@@ -3,9 +3,7 @@ package io.tidemark.tools.demo;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/**
- * Judges what was read against what was sent, record by record. Not thread-safe; used when nothing is in flight.
- */
+/** Checks each consumed record against those sent. Not thread-safe; use it when no records are in flight. */
 final class ReadLedger {
     private final SendLedger sent;
     private final DemoInput input;
@@ -18,32 +16,19 @@ final class ReadLedger {
     private long foreign;
 
     /**
-     * What was found.
+     * The result of the check.
      *
-     * @param read records read
      * @param lost records acknowledged but not read
-     * @param duplicated records read once more
-     * @param outOfOrder records read behind one that the same producer sent later to the same partition
-     * @param misplaced records not in the partition they were sent to, or not at the offset that was acknowledged
-     * @param foreign values that this run did not send, or not in these very bytes
+     * @param outOfOrder records read after a later one from the same producer and partition
+     * @param misplaced records in the wrong partition, or not at the acknowledged offset
+     * @param foreign values that this run did not send
      */
     record Verdict(long read, long lost, long duplicated, long outOfOrder, long misplaced, long foreign) {
-        /**
-         * Tells whether all is right.
-         *
-         * @return true if nothing was found amiss
-         */
         boolean isClean() {
             return lost == 0 && duplicated == 0 && outOfOrder == 0 && misplaced == 0 && foreign == 0;
         }
     }
 
-    /**
-     * Begins to judge.
-     *
-     * @param sent what was sent
-     * @param input knows the value of each record
-     */
     ReadLedger(SendLedger sent, DemoInput input) {
         this.sent = sent;
         this.input = input;
@@ -52,13 +37,7 @@ final class ReadLedger {
         Arrays.fill(lastNumbers, -1);
     }
 
-    /**
-     * A record was read; for each partition in the order of the offsets.
-     *
-     * @param partition where
-     * @param offset its offset
-     * @param value its value
-     */
+    /** Must be called in offset order within each partition. */
     void onRecord(int partition, long offset, byte[] value) {
         read++;
         int number = input.numberOf(value);
@@ -84,20 +63,10 @@ final class ReadLedger {
         }
     }
 
-    /**
-     * How many records were read so far.
-     *
-     * @return the count
-     */
     long read() {
         return read;
     }
 
-    /**
-     * Ends the judgement.
-     *
-     * @return what was found
-     */
     Verdict verdict() {
         long lost = 0;
         for (int number = 0; number < sent.sent(); number++) {

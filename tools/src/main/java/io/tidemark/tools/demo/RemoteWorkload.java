@@ -10,18 +10,18 @@ final class RemoteWorkload implements Workload {
     private final Sender sender;
     private final int total;
 
-    RemoteWorkload(DemoInput input, SendLedger ledger, Narrator narrator) {
+    RemoteWorkload(DemoInput input, SendLedger ledger, ProgressPrinter printer) {
         this.total = ledger.total();
-        this.sender = new Sender(DemoRun.TOPIC, input, ledger, total, narrator);
+        this.sender = new Sender(DemoRun.TOPIC, input, ledger, total, printer);
     }
 
     @Override
-    public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> evidence) {
+    public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> diagnostics) {
         try (Producer producer = client.producer()) {
             sender.send(producer, 0, total / 2, () -> false);
             Optional<Kill> kill = planKill.get();
             sender.send(producer, total / 2, total, () -> kill.isPresent() && attempt(kill.get()));
-            sender.awaitAcknowledged(ACKNOWLEDGE_TIMEOUT, evidence);
+            sender.awaitAcknowledged(ACKNOWLEDGE_TIMEOUT, diagnostics);
         }
     }
 

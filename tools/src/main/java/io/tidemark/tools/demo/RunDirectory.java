@@ -3,7 +3,7 @@ package io.tidemark.tools.demo;
 import io.tidemark.tools.system.Directories;
 import java.nio.file.Path;
 
-/** The folder of a run. Any thread. */
+/** The working directory of a run. Thread-safe. */
 final class RunDirectory implements AutoCloseable {
     private final Path path;
     private final boolean isKept;
@@ -16,40 +16,25 @@ final class RunDirectory implements AutoCloseable {
         this.isNew = isNew;
     }
 
-    /**
-     * A folder that goes with the run.
-     *
-     * @return a fresh one among the temporary files
-     */
     static RunDirectory temporary() {
         return new RunDirectory(Directories.createTemporary("tidemark-demo-"), false, true);
     }
 
-    /**
-     * A folder that stays.
-     *
-     * @param path a new or empty folder
-     * @return the folder, made if it was absent
-     */
+    /** Uses a new or empty directory that remains after the run. */
     static RunDirectory kept(Path path) {
         return new RunDirectory(path, true, Directories.createEmpty(path));
     }
 
-    /**
-     * Where it is.
-     *
-     * @return the path
-     */
     Path path() {
         return path;
     }
 
-    /** The brokers have started: what they leave is worth keeping, also if a later step fails. */
+    /** Records that the brokers have started, so their files are kept even if a later step fails. */
     void onUsed() {
         isUsed = true;
     }
 
-    /** Removes it, as it was before: a folder that was there already stays, empty. */
+    /** Deletes the directory, or empties it if it existed before the run. */
     void delete() {
         Directories.delete(path);
         if (!isNew) {
@@ -57,7 +42,7 @@ final class RunDirectory implements AutoCloseable {
         }
     }
 
-    /** Removes it unless it is to be kept and was used. */
+    /** Deletes the directory unless it was used and should be kept. */
     @Override
     public void close() {
         if (!isKept || !isUsed) {

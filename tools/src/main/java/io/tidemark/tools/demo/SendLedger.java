@@ -7,11 +7,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of each record: where it was sent, whether it was acknowledged, under which offset; and for each
- * partition the longest time without an acknowledgement while some were awaited.
+ * Tracks the partition, outcome and offset of each record, and the longest wait for an acknowledgement per partition.
  *
- * <p>{@link #onSend} is called by the sender's thread, {@link #onAcknowledged} and {@link #onFailed} by the client's.
- * Counts may be read by any thread; what is said of single records is settled once nothing is in flight.
+ * <p>The sender's thread calls {@link #onSend}; the client's thread calls {@link #onAcknowledged} and {@link
+ * #onFailed}. Any thread may read the counts. Per-record data is stable once no records are in flight.
  */
 final class SendLedger {
     /** The offset of a record that was acknowledged without one. */
@@ -29,7 +28,7 @@ final class SendLedger {
     private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
     private final Gap[] gaps;
 
-    /** The waiting time of one partition; both threads come here, so its methods are synchronized. */
+    /** The wait time of one partition, updated by both threads. */
     private static final class Gap {
         private int awaited;
         private long sinceNs;
@@ -66,13 +65,7 @@ final class SendLedger {
         }
     }
 
-    /**
-     * Makes an empty ledger.
-     *
-     * @param records how many records there will be at most
-     * @param partitionCount how many partitions there are, up to 127
-     * @param producerCount how many producers share the records; see {@link #producer}
-     */
+    /** Supports up to 127 partitions. */
     SendLedger(int records, int partitionCount, int producerCount) {
         this.producerCount = producerCount;
         partitions = new byte[records];
@@ -83,13 +76,7 @@ final class SendLedger {
         Arrays.setAll(gaps, i -> new Gap());
     }
 
-    /**
-     * A record is about to be sent. Each producer sends its records in the order of their numbers.
-     *
-     * @param number the record
-     * @param partition where it goes
-     * @param nowNs the time
-     */
+    /** Call before sending. Each producer must send its records in number order. */
     void onSend(int number, int partition, long nowNs) {
         partitions[number] = (byte) partition;
         inFlight.incrementAndGet(partition);
@@ -97,13 +84,6 @@ final class SendLedger {
         gaps[partition].onSend(nowNs);
     }
 
-    /**
-     * A record was acknowledged.
-     *
-     * @param number the record
-     * @param offset its offset, {@link #UNKNOWN_OFFSET} if the broker did not say
-     * @param nowNs the time
-     */
     void onAcknowledged(int number, long offset, long nowNs) {
         offsets[number] = offset < 0 ? UNKNOWN_OFFSET : offset;
         gaps[partitions[number]].onDone(nowNs);
@@ -111,13 +91,6 @@ final class SendLedger {
         inFlight.decrementAndGet(partitions[number]);
     }
 
-    /**
-     * A record was not acknowledged and will not be.
-     *
-     * @param number the record
-     * @param failure why
-     * @param nowNs the time
-     */
     void onFailed(int number, Throwable failure, long nowNs) {
         firstFailure.compareAndSet(null, failure);
         gaps[partitions[number]].onDone(nowNs);
@@ -145,58 +118,27 @@ final class SendLedger {
         return number % producerCount;
     }
 
-    /**
-     * Records sent so far.
-     *
-     * @return the count
-     */
     int sent() {
         return sent.get();
     }
 
-    /**
-     * Records acknowledged so far.
-     *
-     * @return the count
-     */
     int acknowledged() {
         return acknowledged.get();
     }
 
-    /**
-     * Records that failed so far.
-     *
-     * @return the count
-     */
     int failed() {
         return failed.get();
     }
 
-    /**
-     * Why the first one failed.
-     *
-     * @return the failure, or null if none did
-     */
     @Nullable
     Throwable firstFailure() {
         return firstFailure.get();
     }
 
-    /**
-     * Records under way to one partition.
-     *
-     * @param partition the partition
-     * @return sent, but neither acknowledged nor failed
-     */
     int inFlight(int partition) {
         return inFlight.get(partition);
     }
 
-    /**
-     * Records under way.
-     *
-     * @return sent, but neither acknowledged nor failed
-     */
     int inFlight() {
         int sum = 0;
         for (int i = 0; i < inFlight.length(); i++) {
@@ -205,30 +147,16 @@ final class SendLedger {
         return sum;
     }
 
-    /**
-     * How many partitions there are.
-     *
-     * @return the count
-     */
     int partitionCount() {
         return gaps.length;
     }
 
-    /**
-     * The longest time without an acknowledgement, of those times in which one was awaited.
-     *
-     * @param partition the partition
-     * @return nanoseconds
-     */
+    /** Returns the longest time without an acknowledgement while records were in flight. */
     long longestGapNs(int partition) {
         return gaps[partition].longestNs();
     }
 
-    /**
-     * When the last acknowledgement came.
-     *
-     * @return the greatest time of all partitions, 0 if none came
-     */
+    /** Returns the time of the last acknowledgement, or 0 if there was none. */
     long lastAcknowledgedNs() {
         long last = gaps[0].lastNs();
         for (Gap gap : gaps) {
@@ -237,32 +165,15 @@ final class SendLedger {
         return last;
     }
 
-    /**
-     * Tells whether a record was acknowledged.
-     *
-     * @param number the record
-     * @return true if it was
-     */
     boolean isAcknowledged(int number) {
         return offsets[number] != NOT_ACKNOWLEDGED;
     }
 
-    /**
-     * Where an acknowledged record has to lie.
-     *
-     * @param number the record
-     * @return the offset, or {@link #UNKNOWN_OFFSET}
-     */
+    /** Returns the acknowledged offset, or {@link #UNKNOWN_OFFSET}. */
     long offset(int number) {
         return offsets[number];
     }
 
-    /**
-     * Which partition a record was sent to.
-     *
-     * @param number the record
-     * @return the partition
-     */
     int partition(int number) {
         return partitions[number];
     }

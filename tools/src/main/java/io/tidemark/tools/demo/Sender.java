@@ -2,21 +2,20 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
-import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Sends all records of a run through one producer, in turn to each partition, with a bounded number in flight to each:
- * a partition that waits for a new leader does not hold up the others. Runs on the caller's thread.
+ * Sends records round-robin through one producer on the calling thread. The in-flight limit is per partition, so a
+ * partition without a leader does not block the others.
  */
 final class Sender {
-    /** Records in flight at most, over all partitions. */
+    /** Maximum records in flight over all partitions. */
     static final int WINDOW = 8_192;
 
-    /** Half of the producer's default memory: it never has to hold the sender up. */
+    /** Half of the producer's default buffer memory, so that a send never blocks. */
     private static final int WINDOW_BYTES = 16 << 20;
 
     private static final long PAUSE_NS = 50_000;
@@ -24,26 +23,17 @@ final class Sender {
     private final String topic;
     private final DemoInput input;
     private final SendLedger ledger;
-    private final Narrator narrator;
+    private final ProgressPrinter printer;
     private final int total;
     private final int window;
     private int nextPartition;
 
-    /**
-     * Prepares.
-     *
-     * @param topic where to send
-     * @param input what to send
-     * @param ledger keeps the books
-     * @param total how many records there will be, for the progress
-     * @param narrator tells the progress
-     */
-    Sender(String topic, DemoInput input, SendLedger ledger, int total, Narrator narrator) {
+    Sender(String topic, DemoInput input, SendLedger ledger, int total, ProgressPrinter printer) {
         this.topic = topic;
         this.input = input;
         this.ledger = ledger;
         this.total = total;
-        this.narrator = narrator;
+        this.printer = printer;
         this.window = window(input, ledger.partitionCount());
     }
 
@@ -54,12 +44,10 @@ final class Sender {
     }
 
     /**
-     * Sends records; returns when they are sent, before all are acknowledged.
+     * Sends a range of records without waiting for all acknowledgements.
      *
-     * @param producer sends
-     * @param fromNumber the first record
-     * @param toNumber the end, exclusive
-     * @param afterEach asked after each record; once it returned true it is not asked again
+     * @param toNumber exclusive
+     * @param afterEach called after each record until it returns true
      */
     void send(Producer producer, int fromNumber, int toNumber, BooleanSupplier afterEach) {
         boolean isSettled = false;
@@ -69,7 +57,7 @@ final class Sender {
             sendOne(producer, number, partition);
             isSettled = isSettled || afterEach.getAsBoolean();
             if ((number & 0xff) == 0) {
-                tellProgress();
+                printProgress();
             }
         }
     }
@@ -82,7 +70,7 @@ final class Sender {
                     return partition;
                 }
             }
-            tellProgress();
+            printProgress();
             Machine.park(PAUSE_NS);
         }
     }
@@ -104,27 +92,20 @@ final class Sender {
         return position == null ? SendLedger.UNKNOWN_OFFSET : position.offset();
     }
 
-    /**
-     * Waits until nothing is in flight.
-     *
-     * @param timeout how long to wait at most
-     * @param evidence what to say of the brokers if the time is over
-     * @throws CommandFailure if the time is over
-     */
-    void awaitAcknowledged(Duration timeout, Supplier<String> evidence) {
+    void awaitAcknowledged(Duration timeout, Supplier<String> diagnostics) {
         Machine.await(
                 "the acknowledgement of all records",
                 timeout,
                 () -> {
-                    tellProgress();
+                    printProgress();
                     return ledger.inFlight() == 0;
                 },
                 () -> "sent=" + ledger.sent() + ", acked=" + ledger.acknowledged() + ", failed=" + ledger.failed()
-                        + "; " + evidence.get());
-        tellProgress();
+                        + "; " + diagnostics.get());
+        printProgress();
     }
 
-    private void tellProgress() {
-        narrator.progress("acknowledged", ledger.acknowledged(), total, "records, " + ledger.inFlight() + " in flight");
+    private void printProgress() {
+        printer.progress("acknowledged", ledger.acknowledged(), total, "records, " + ledger.inFlight() + " in flight");
     }
 }

@@ -16,24 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/**
- * A fresh path in a coordination service that the user runs, removed afterwards. The path is the place of a key of the
- * user's own URI, under which the brokers keep theirs.
- */
-final class UserCoordination implements CoordinationPlace {
+/** A new path under the URI of the user's coordination service, deleted after the run. */
+final class UserCoordination implements CoordinationService {
     private final URI base;
     private final Key top;
     private final Map<String, String> settings;
     private final CoordinationSecurity security;
     private boolean isStarted;
 
-    /**
-     * Chooses the path.
-     *
-     * @param base the user's URI
-     * @param settings who the run is there, as settings of {@code CoordinationSecurity}
-     * @param runId makes the path unlike others
-     */
     UserCoordination(URI base, Map<String, String> settings, String runId) {
         this.base = base;
         this.top = Key.of("/tidemark-demo-" + runId);
@@ -41,10 +31,7 @@ final class UserCoordination implements CoordinationPlace {
         this.security = CoordinationSecurity.from(settings);
     }
 
-    /**
-     * Leaves a first key, so that the run does not fail three times and later when the service does not answer or does
-     * not let us write.
-     */
+    /** Writes one key, to fail before any broker starts if the service is unreachable or denies writes. */
     @Override
     public void start(Starter starter) {
         Txn first = Txn.builder()
@@ -55,12 +42,12 @@ final class UserCoordination implements CoordinationPlace {
             result = coordination.commit(first).toCompletableFuture().join();
         } catch (CompletionException e) {
             throw new CommandFailure(
-                    "the coordination service does not answer: uri=" + uri() + ", cause=" + cause(e)
+                    "the coordination service is unavailable: uri=" + uri() + ", cause=" + cause(e)
                             + "; start it or correct --coordination",
                     e);
         }
         if (!result.isCommitted()) {
-            throw new CommandFailure("the path of this run is taken: uri=" + uri() + ", result=" + result);
+            throw new CommandFailure("the path for this run already exists: uri=" + uri() + ", result=" + result);
         }
         isStarted = true;
     }
@@ -97,7 +84,7 @@ final class UserCoordination implements CoordinationPlace {
             return;
         }
         isStarted = false;
-        // Brokers that have left leave this one without a key.
+        // This directory is empty once the brokers have stopped.
         List<Key> emptied = List.of(top.child("brokers").child("ids"));
         int left;
         try (Coordination coordination = open(base)) {
@@ -108,13 +95,13 @@ final class UserCoordination implements CoordinationPlace {
             throw leftBehind(String.valueOf(e.getMessage()), e);
         }
         if (left > 0) {
-            throw leftBehind("somebody writes there", new IllegalStateException("keys left: count=" + left));
+            throw leftBehind("another client is writing there", new IllegalStateException("keys left: count=" + left));
         }
     }
 
     private CommandFailure leftBehind(String why, Exception cause) {
         return new CommandFailure(
-                "cannot remove what the demo made: uri=" + uri() + ", cause=" + why
+                "cannot remove the demo's keys: uri=" + uri() + ", cause=" + why
                         + "; remove it with zkCli (deleteall) or etcdctl (del --prefix)",
                 cause);
     }

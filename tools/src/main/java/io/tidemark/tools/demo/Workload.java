@@ -27,9 +27,9 @@ interface Workload {
      *
      * @param client the demo's own TCP client
      * @param planKill called once, to choose victims from the current leaders; returns empty for a run without a kill
-     * @param evidence describes the cluster in error messages
+     * @param diagnostics describes the cluster in error messages
      */
-    void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> evidence);
+    void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> diagnostics);
 
     /** Returns the figures of host processes, if any. Call after the recovery and before {@link #measureLatency}. */
     Optional<DemoResult.Embedded> embeddedResult(Client client);

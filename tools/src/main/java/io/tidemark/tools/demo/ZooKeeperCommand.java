@@ -13,31 +13,23 @@ import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * {@code tidemark zookeeper}: a single ZooKeeper server on the loopback device, for the demo, which starts it as a
- * child. Not shown in the help. Ends with its parent.
- */
+/** A hidden command that runs a ZooKeeper server on loopback for the demo. It exits with its parent process. */
 @Command(name = "zookeeper", hidden = true, description = "Runs a ZooKeeper server for the demo.")
 public final class ZooKeeperCommand implements Callable<Integer> {
-    /** How the line begins that says that the server serves. */
+    /** Prefix of the line that is printed when the server is ready. */
     public static final String READY = "ready zookeeper=";
 
     private static final Duration GRACE = Duration.ofSeconds(10);
     private static final long START_TIMEOUT_MS = 30_000;
 
-    /** The unit of ZooKeeper's sessions, which last 2 to 20 of it: fits the 6 s of a broker's session. */
+    /** ZooKeeper allows sessions of 2 to 20 ticks, which must include the broker's 6 s. */
     private static final int TICK_TIME_MS = 1_000;
 
     private final Terminal terminal;
 
-    @Option(names = "--data", paramLabel = "DIR", required = true, description = "The server's folder.")
+    @Option(names = "--data", paramLabel = "DIR", required = true, description = "The server's directory.")
     private Path data = Path.of("");
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     public ZooKeeperCommand(Terminal terminal) {
         this.terminal = terminal;
     }

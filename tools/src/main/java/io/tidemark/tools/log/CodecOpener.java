@@ -10,11 +10,10 @@ import java.nio.ByteBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Opens compressed batches with the codecs of the log. Loads nothing before the first one. Not thread-safe. */
+/** Decompresses batches with the log's codecs, which are loaded on first use. Not thread-safe. */
 final class CodecOpener implements BatchOpener {
     private @Nullable RecordBatch view;
 
-    /** An opener that has loaded nothing yet. */
     CodecOpener() {}
 
     @Override
@@ -24,8 +23,8 @@ final class CodecOpener implements BatchOpener {
                     view().wrap(new UnsafeBuffer(batch), 0, batch.length).recordBytes());
         } catch (MissingCodecException missing) {
             throw new NoCodecException(String.valueOf(missing.getMessage()), missing);
-        } catch (InvalidBatchException damaged) {
-            throw new IllegalArgumentException(damaged.getMessage(), damaged);
+        } catch (InvalidBatchException corrupt) {
+            throw new IllegalArgumentException(corrupt.getMessage(), corrupt);
         }
     }
 

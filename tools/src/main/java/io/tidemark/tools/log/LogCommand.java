@@ -8,8 +8,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark log}: the group of the commands on log files. */
-@Command(name = "log", description = "Looks into log files and recovers them.")
+/** The {@code tidemark log} command group. */
+@Command(name = "log", description = "Inspects and recovers log files.")
 public final class LogCommand implements Runnable {
     @Spec
     private @Nullable CommandSpec spec;
@@ -26,7 +26,7 @@ public final class LogCommand implements Runnable {
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "a command is missing: dump, verify or recover");
+            throw new ParameterException(spec.commandLine(), "missing command: dump, verify or recover");
         }
     }
 }

@@ -13,15 +13,17 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "dump",
         description = {
-            "Shows what is in log files.",
-            "The batches of a segment file, of a partition folder, or of all partitions of a data folder; or the"
-                    + " entries of an index file (.index, .timeindex, .summary, .snapshot).",
-            "Checks checksums, counts and the order of offsets; fails at the first damage."
+            "Prints the contents of log files.",
+            "The batches of a segment file, of a partition directory, or of all partitions of a data "
+                    + "directory; or the entries of an index file (.index, .timeindex, .summary, .snapshot).",
+            "Checks checksums, counts and the order of offsets; fails at the first corruption."
         })
 final class LogDumpCommand implements Callable<Integer> {
     private final Terminal terminal;
 
-    @Parameters(paramLabel = "FILE|DIR", description = "A .log or index file, a partition folder, or a data folder.")
+    @Parameters(
+            paramLabel = "FILE|DIR",
+            description = "A .log or index file, a partition directory, or a data directory.")
     private Path path = Path.of("");
 
     @Option(names = "--records", description = "Show the records of each batch too.")
@@ -33,11 +35,6 @@ final class LogDumpCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON object per line.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     LogDumpCommand(Terminal terminal) {
         this.terminal = terminal;
     }

@@ -19,15 +19,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidemark log recover}: does before a start what a start would do, and says what that is. */
+/** {@code tidemark log recover}: runs startup recovery offline and reports the result. */
 @Command(
         name = "recover",
         description = {
             "Recovers logs after a crash.",
-            "Does now what the next start would do with the logs that were not cleanly closed: checks them, cuts torn"
-                    + " ends, rebuilds indexes. Damage below what was forced to the disk is reported and left alone."
-                    + " Logs that were cleanly closed are not read: 'tidemark log verify' reads them. No broker may be"
-                    + " running.",
+            "Runs startup recovery on logs that were not cleanly closed: validates them, truncates "
+                    + "torn writes and rebuilds indexes. Corruption below the recovery point is reported but "
+                    + "not repaired. Logs that were cleanly closed are not read: 'tidemark log verify' reads "
+                    + "them. The broker must be stopped.",
             "Exit code 1 when any log is corrupt, has an unsupported format or cannot be read."
         })
 final class LogRecoverCommand implements Callable<Integer> {
@@ -36,24 +36,19 @@ final class LogRecoverCommand implements Callable<Integer> {
 
     private final Terminal terminal;
 
-    @Parameters(paramLabel = "DIR", description = "A broker's data folder, or the folder of a log used alone.")
+    @Parameters(paramLabel = "DIR", description = "A broker's data directory, or the directory of a standalone log.")
     private Path path = Path.of("");
 
-    @Option(names = "--dry-run", description = "Say what would be done, and change nothing.")
+    @Option(names = "--dry-run", description = "Report what would be done without changing anything.")
     private boolean dryRun;
 
     @Option(
             names = "--threads",
             paramLabel = "N",
             defaultValue = THREADS,
-            description = "How many logs are recovered at once, 1 to 64 (default: ${DEFAULT-VALUE}).")
+            description = "Number of logs to recover in parallel, 1 to 64 (default: ${DEFAULT-VALUE}).")
     private int threads;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     LogRecoverCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -61,22 +56,22 @@ final class LogRecoverCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (threads < 1 || threads > THREADS_MAX) {
-            throw new CommandFailure("--threads must lie between 1 and " + THREADS_MAX + ": threads=" + threads);
+            throw new CommandFailure("--threads must be between 1 and " + THREADS_MAX + ": threads=" + threads);
         }
         if (!path.resolve("meta.properties").toFile().isFile()) {
-            throw new CommandFailure("no data folder: path=" + path
+            throw new CommandFailure("not a data directory: path=" + path
                     + (path.toFile().exists() ? ", it has no meta.properties" : ", it does not exist")
-                    + "; give the folder that holds the folders of the partitions");
+                    + "; specify the parent of the partition directories");
         }
         ExecutorService executor = Executors.newFixedThreadPool(threads);
         try {
-            return dryRun ? look(executor) : recover(executor);
+            return dryRun ? preview(executor) : recover(executor);
         } finally {
             executor.shutdown();
         }
     }
 
-    private int look(ExecutorService executor) {
+    private int preview(ExecutorService executor) {
         LogStore store = LogStore.openDryRun(path);
         try {
             return run(store, executor);
@@ -94,19 +89,19 @@ final class LogRecoverCommand implements Callable<Integer> {
     private int run(LogStore store, ExecutorService executor) {
         int logs = store.existing().size();
         Printer printer = new Printer(terminal.out(), dryRun ? "would be recovered" : "recovered");
-        int damaged = store.recoverAll(LogConfig.defaults(), executor, printer);
+        int failed = store.recoverAll(LogConfig.defaults(), executor, printer);
         terminal.out()
                 .println("total logs=" + logs + " clean=" + (logs - printer.total) + " recovered="
-                        + (printer.total - damaged) + " damaged=" + damaged + (dryRun ? " (dry run)" : ""));
+                        + (printer.total - failed) + " damaged=" + failed + (dryRun ? " (dry run)" : ""));
         if (logs > printer.total) {
             terminal.err()
                     .println("tidemark log recover: logs that were cleanly closed were not read; to check them too:"
                             + " tidemark log verify " + path);
         }
-        return damaged == 0 ? 0 : 1;
+        return failed == 0 ? 0 : 1;
     }
 
-    /** Prints a line for each log. Called by the executor's threads, by one at a time. */
+    /** Prints one line per log. Called by the executor's threads, one at a time. */
     private static final class Printer implements RecoveryListener {
         private final PrintStream out;
         private final String verb;

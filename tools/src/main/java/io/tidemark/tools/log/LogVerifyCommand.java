@@ -10,33 +10,28 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidemark log verify}: checks everything that can be checked in a folder that nobody uses. */
+/** {@code tidemark log verify}: checks the consistency of a directory that is not in use. */
 @Command(
         name = "verify",
         description = {
-            "Checks everything in a folder of logs.",
-            "A broker's data folder, a log used alone, or a partition folder, that no process uses: every batch and"
-                    + " record, the order of offsets and epochs, indexes, the history of epochs, checkpoints, ids, and"
-                    + " that nothing is left over. Changes nothing.",
-            "Prints a line per finding: file, position, what is wrong, what to do. Prints nothing when all is well."
+            "Verifies a directory of logs.",
+            "Accepts a data directory, standalone log or partition directory that is not in use. "
+                    + "Checks every batch and record, offset and epoch order, indexes, checkpoints, ids and "
+                    + "leftover files. Changes nothing.",
+            "Prints a line per finding: file, position, problem and remedy. Prints nothing if there " + "are none."
         })
 final class LogVerifyCommand implements Callable<Integer> {
     private final Terminal terminal;
     private long count;
 
-    @Parameters(paramLabel = "DIR", description = "A broker's data folder or a partition folder.")
+    @Parameters(paramLabel = "DIR", description = "A broker's data directory or a partition directory.")
     private Path path = Path.of("");
 
     @Option(
             names = "--allow-gaps",
-            description = "Offsets may be missing between batches, as in a log that was copied from a compacted one.")
+            description = "Accept offset gaps between batches, as in a copy of a compacted log.")
     private boolean allowGaps;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     LogVerifyCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -53,8 +48,8 @@ final class LogVerifyCommand implements Callable<Integer> {
                         new CodecOpener())
                 .run(path);
         if (count > 0) {
-            throw new CommandFailure(
-                    "something is wrong: findings=" + count + ", folder=" + path + "; each line above says what to do");
+            throw new CommandFailure("verification failed: findings=" + count + ", folder=" + path
+                    + "; each line above says what to do");
         }
         return 0;
     }

@@ -31,8 +31,7 @@ public final class MetadataCommand implements Runnable {
         if (spec != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "a command is missing: "
-                            + String.join(", ", spec.subcommands().keySet()));
+                    "missing command: " + String.join(", ", spec.subcommands().keySet()));
         }
     }
 }

@@ -15,16 +15,14 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Loads a topic and measures. Owned by the caller's thread; acknowledgements come on the client's thread. */
+/** Generates and measures load on the calling thread. Acknowledgements arrive on the client's thread. */
 final class ClusterLoad {
     /**
-     * What to do.
+     * The load to generate.
      *
-     * @param topic an empty topic, to be filled
-     * @param duration of each of the three parts
-     * @param recordBytes size of each value in bytes, 1 or more
-     * @param inFlight records under way at most, 1 or more
-     * @param acks who must have a record before it counts: ALL or LEADER
+     * @param topic an empty topic
+     * @param duration the length of each of the three phases
+     * @param acks ALL or LEADER
      */
     record Plan(String topic, Duration duration, int recordBytes, int inFlight, Acks acks) {}
 
@@ -36,25 +34,13 @@ final class ClusterLoad {
     private final AtomicReference<@Nullable TidemarkException> failure = new AtomicReference<>();
     private final byte[] value;
 
-    /**
-     * Prepares.
-     *
-     * @param client connected to the cluster
-     * @param plan what to do
-     */
     ClusterLoad(Client client, Plan plan) {
         this.client = client;
         this.plan = plan;
         this.value = new byte[plan.recordBytes()];
     }
 
-    /**
-     * Produces, consumes, and waits for single records.
-     *
-     * @return what was measured
-     * @throws TidemarkException if a record was not acknowledged or cannot be read
-     * @throws CommandFailure if this thread was interrupted
-     */
+    /** Measures produce throughput, consume throughput and single-record latency. */
     LoadResult run() {
         try (Producer producer =
                 client.producer(ProducerConfig.builder().acks(plan.acks()).build())) {
@@ -79,7 +65,7 @@ final class ClusterLoad {
         }
     }
 
-    /** Sends until the time is over, and waits for the last acknowledgement. */
+    /** Sends until the deadline, then waits for the last acknowledgement. */
     private long produce(Producer producer, int inFlight, Histogram latencies) {
         Semaphore room = new Semaphore(inFlight);
         long endNs = Machine.nanoTime() + plan.duration().toNanos();
@@ -114,7 +100,7 @@ final class ClusterLoad {
         }
     }
 
-    /** Reads until everything was read or the time is over. */
+    /** Reads until the last record or the deadline. */
     private long consume(long available) {
         long endNs = Machine.nanoTime() + plan.duration().toNanos();
         long read = 0;

@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "perf",
         description = {
-            "Measures how fast a cluster takes and gives records, and how long an acknowledgement takes.",
-            "Creates a topic, produces for --seconds with --in-flight records under way, reads them back for at most as"
-                    + " long, then sends one record after the other for as long, and deletes the topic."
+            "Measures a cluster's produce and consume throughput and its acknowledgement latency.",
+            "Runs three phases on a temporary topic: produce with --in-flight records outstanding, "
+                    + "consume them, then produce one record at a time."
         })
 public final class PerfCommand implements Callable<Integer> {
     private static final int SECONDS_MAX = 3600;
@@ -46,7 +46,7 @@ public final class PerfCommand implements Callable<Integer> {
             names = "--seconds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "How long each of the three parts takes at most (default: ${DEFAULT-VALUE}).")
+            description = "Maximum duration of each phase (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Option(
@@ -60,31 +60,26 @@ public final class PerfCommand implements Callable<Integer> {
             names = "--in-flight",
             paramLabel = "N",
             defaultValue = "8192",
-            description = "How many records may wait for their acknowledgement (default: ${DEFAULT-VALUE}).")
+            description = "Maximum number of unacknowledged records (default: ${DEFAULT-VALUE}).")
     private int inFlight;
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "3",
-            description = "How many partitions the topic has (default: ${DEFAULT-VALUE}).")
+            description = "Number of partitions (default: ${DEFAULT-VALUE}).")
     private int partitions;
 
     @Option(
             names = "--acks",
             paramLabel = "all|leader",
             defaultValue = "all",
-            description = "Who must have a record before it counts (default: ${DEFAULT-VALUE}).")
+            description = "The acknowledgement level (default: ${DEFAULT-VALUE}).")
     private Acks acks = Acks.ALL;
 
     @Option(names = "--json", description = "Print a JSON object.")
     private boolean json;
 
-    /**
-     * Prepares the command.
-     *
-     * @param terminal where it writes
-     */
     public PerfCommand(Terminal terminal) {
         this.terminal = terminal;
     }

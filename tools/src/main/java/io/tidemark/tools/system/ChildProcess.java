@@ -14,15 +14,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A JVM started from our own class path, or another program, whose output goes to a file. Its standard input is a pipe
- * that we hold, so that it notices our end ({@link ParentWatch}); for another program a shell does that, and kills it.
- * Any thread.
+ * A child JVM or external program whose output goes to a file. The child detects the parent's exit when its standard
+ * input closes: a JVM through {@link ParentWatch}, an external program through a wrapper shell. Thread-safe.
  */
 public final class ChildProcess {
-    /** Names the archive of classes that the launcher made for faster starts; not set without one. */
+    /** The system property that names the launcher's class data sharing archive, if there is one. */
     private static final String CLASSES = "tidemark.classes";
 
-    /** Kills the program when our end of its standard input is closed, by whatever. */
+    /** Kills the program when its standard input closes. */
     private static final String GUARD =
             "exec 3<&0; \"$@\" & child=$!; (cat > /dev/null; kill -9 $child) <&3 & wait $child";
 
@@ -33,8 +32,8 @@ public final class ChildProcess {
     private final Process process;
     private final Path output;
     private final long outputStart;
-    /** What the process has started, once it was told to end. */
-    private volatile List<ProcessHandle> below = List.of();
+    /** Captured when the process is first signalled. */
+    private volatile List<ProcessHandle> descendants = List.of();
 
     private ChildProcess(String name, Process process, Path output, long outputStart) {
         this.name = name;
@@ -43,45 +42,18 @@ public final class ChildProcess {
         this.outputStart = outputStart;
     }
 
-    /**
-     * Another program to start.
-     *
-     * @param name the name of the child in messages
-     * @param line the program and its arguments
-     * @param output receives standard output and standard error, appended
-     */
+    /** An external program. Standard output and standard error are appended to {@code output}. */
     public record Program(String name, List<String> line, Path output) {
-        /**
-         * Keeps a copy of the arguments.
-         *
-         * @param name the name of the child in messages
-         * @param line the program and its arguments
-         * @param output receives its output
-         */
         public Program {
             line = List.copyOf(line);
         }
     }
 
-    /**
-     * What to start.
-     *
-     * @param name the name of the child in messages
-     * @param mainClass the class to run
-     * @param jvmOptions options of the JVM, beside those that we always set
-     * @param arguments the arguments of the class
-     * @param output receives standard output and standard error, appended
-     */
+    /** A JVM with this process's class path. Standard output and standard error are appended to {@code output}. */
     public record Command(
             String name, Class<?> mainClass, List<String> jvmOptions, List<String> arguments, Path output) {}
 
-    /**
-     * Starts a child.
-     *
-     * @param command what to start
-     * @return the running child
-     * @throws CommandFailure if it cannot be started
-     */
+    /** Starts a child JVM. */
     public static ChildProcess start(Command command) {
         List<String> line = new ArrayList<>();
         line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -99,13 +71,7 @@ public final class ChildProcess {
         return start(command.name(), line, command.output());
     }
 
-    /**
-     * Starts another program under a guard.
-     *
-     * @param program what to start
-     * @return the running child
-     * @throws CommandFailure if it cannot be started
-     */
+    /** Starts an external program under the wrapper shell. */
     public static ChildProcess start(Program program) {
         List<String> line = new ArrayList<>(List.of("sh", "-c", GUARD, "guard"));
         line.addAll(program.line());
@@ -132,31 +98,18 @@ public final class ChildProcess {
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    /**
-     * The number of the process.
-     *
-     * @return the pid
-     */
     public long pid() {
         return process.pid();
     }
 
-    /**
-     * Tells whether the process runs.
-     *
-     * @return false once it ended
-     */
     public boolean isAlive() {
         return process.isAlive();
     }
 
     /**
-     * Waits for a line of the output of this very process.
+     * Waits for an output line with the prefix and returns the rest of it. Earlier content of the file is ignored.
      *
-     * @param prefix how the line begins
-     * @param timeout how long to wait at most
-     * @return what follows the prefix
-     * @throws CommandFailure if the process ends before, or the time is over; tells the end of the output
+     * @throws CommandFailure on timeout, or if the process exits first
      */
     public String awaitLine(String prefix, Duration timeout) {
         List<String> found = new ArrayList<>(1);
@@ -168,7 +121,7 @@ public final class ChildProcess {
                     findLine(prefix).ifPresent(found::add);
                     if (found.isEmpty() && !alive) {
                         throw new CommandFailure(
-                                name + " ended before it was ready: exitCode=" + process.exitValue() + "; " + tail());
+                                name + " exited before it was ready: exitCode=" + process.exitValue() + "; " + tail());
                     }
                     return !found.isEmpty();
                 },
@@ -186,11 +139,7 @@ public final class ChildProcess {
                 .findFirst();
     }
 
-    /**
-     * The end of the output, for messages.
-     *
-     * @return the last lines, each on a line of its own
-     */
+    /** Returns the last lines of output, for error messages. */
     public String tail() {
         List<String> lines = readFrom(outputStart).lines().toList();
         List<String> last = lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size());
@@ -214,43 +163,38 @@ public final class ChildProcess {
         }
     }
 
-    /** Ends the process at once (SIGKILL); it can do nothing about it. Returns before it is gone. */
+    /** Sends SIGKILL without waiting for the exit. */
     public void kill() {
-        rememberBelow();
+        captureDescendants();
         process.destroyForcibly();
-        below.forEach(ProcessHandle::destroyForcibly);
+        descendants.forEach(ProcessHandle::destroyForcibly);
     }
 
-    private void rememberBelow() {
-        if (below.isEmpty()) {
-            below = process.descendants().toList();
+    private void captureDescendants() {
+        if (descendants.isEmpty()) {
+            descendants = process.descendants().toList();
         }
     }
 
-    /** Asks the process to end (SIGTERM). */
+    /** Sends SIGTERM. */
     public void terminate() {
-        rememberBelow();
+        captureDescendants();
         process.destroy();
     }
 
-    /**
-     * Waits for the end of the process.
-     *
-     * @param timeout how long to wait at most
-     * @return true if it has ended
-     */
+    /** Returns true if the process exits within the timeout. */
     public boolean awaitEnd(Duration timeout) {
         try {
-            return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS) && awaitBelow(timeout);
+            return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS) && awaitDescendants(timeout);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return !process.isAlive();
         }
     }
 
-    private boolean awaitBelow(Duration timeout) throws InterruptedException {
+    private boolean awaitDescendants(Duration timeout) throws InterruptedException {
         long deadlineNs = Machine.nanoTime() + timeout.toNanos();
-        for (ProcessHandle child : below) {
+        for (ProcessHandle child : descendants) {
             while (child.isAlive()) {
                 if (Machine.nanoTime() - deadlineNs > 0) {
                     return false;

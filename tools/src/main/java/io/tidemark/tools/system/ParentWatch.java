@@ -3,19 +3,11 @@ package io.tidemark.tools.system;
 import java.io.IOException;
 import java.io.InputStream;
 
-/**
- * Notices that the parent process is gone: the parent holds the other end of our standard input and never writes to
- * it, so its end, even by SIGKILL, is the end of the stream.
- */
+/** Detects the exit of the parent process, even by SIGKILL, as the end of standard input. */
 public final class ParentWatch {
     private ParentWatch() {}
 
-    /**
-     * Begins to watch, on a daemon thread that ends with the stream.
-     *
-     * @param in standard input
-     * @param onGone what to do when the parent is gone
-     */
+    /** Starts a daemon thread that runs {@code onGone} at the end of the stream. */
     public static void start(InputStream in, Runnable onGone) {
         Thread thread = new Thread(() -> drain(in, onGone), "tidemark-parent-watch");
         thread.setDaemon(true);
@@ -26,7 +18,7 @@ public final class ParentWatch {
         try {
             in.transferTo(java.io.OutputStream.nullOutputStream());
         } catch (IOException brokenPipe) {
-            // A broken pipe means what its end means: nobody holds the other side any more.
+            // A broken pipe also means that the parent has exited.
             onGone.run();
             return;
         }

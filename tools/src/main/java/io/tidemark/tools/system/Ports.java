@@ -9,9 +9,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Finds ports on the loopback device for servers that come back under the same address. They are taken from below the
- * range that the kernel gives to outgoing connections: a port of that range may be taken, while its server is down,
- * by the very clients that try to reach it.
+ * Finds loopback ports for servers that restart at the same address. The ports are below the ephemeral range, where a
+ * reconnecting client could take the port while its server is down.
  */
 public final class Ports {
     private static final int FIRST_PORT = 15_000;
@@ -20,13 +19,7 @@ public final class Ports {
 
     private Ports() {}
 
-    /**
-     * Finds a free port.
-     *
-     * @param random chooses where to look
-     * @return a port that nobody listened on a moment ago
-     * @throws CommandFailure if none was found
-     */
+    /** Returns a port that was free when it was probed. */
     public static int findFree(RandomGenerator random) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             int port = random.nextInt(FIRST_PORT, END_PORT);

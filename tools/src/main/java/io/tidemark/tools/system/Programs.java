@@ -10,12 +10,7 @@ import java.util.regex.Pattern;
 public final class Programs {
     private Programs() {}
 
-    /**
-     * Looks where the shell would.
-     *
-     * @param name the name of the program
-     * @return where it is, or empty if it is not installed
-     */
+    /** Searches the PATH for an executable. */
     public static Optional<Path> find(String name) {
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(String.valueOf(System.getenv("PATH")))

@@ -5,13 +5,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/**
- * The end of this process by a signal (SIGTERM, SIGINT, SIGHUP) or by {@link #request}. Any thread.
- *
- * <p>Two ways to use it: {@link #onSignal} runs an action when a signal comes; {@link #awaitRequest} holds the calling
- * thread until a signal or a request comes, and the process, once it is {@link #hold held}, does not end before
- * {@link #close} was called or the grace time is over.
- */
+/** Handles shutdown by signal (SIGTERM, SIGINT, SIGHUP) or by {@link #request}. Thread-safe. */
 public final class Shutdown implements AutoCloseable {
     private final CountDownLatch requested = new CountDownLatch(1);
     private final CountDownLatch finished = new CountDownLatch(1);
@@ -24,10 +18,7 @@ public final class Shutdown implements AutoCloseable {
     }
 
     /**
-     * Waits for signals; at a signal the process, if it is held, waits until {@link #close}.
-     *
-     * @param grace how long the process waits at most
-     * @return the registration
+     * Registers a hook that, after {@link #hold}, delays the exit until {@link #close} or the end of the grace period.
      */
     public static Shutdown graceful(Duration grace) {
         Shutdown[] self = new Shutdown[1];
@@ -36,24 +27,19 @@ public final class Shutdown implements AutoCloseable {
         return self[0];
     }
 
-    /**
-     * Runs an action when a signal ends the process.
-     *
-     * @param action has to be quick and must stand being called while everything else still runs
-     * @return the registration; closing it takes the action back
-     */
+    /** Registers an action to run on a signal. It must be fast, and safe to run while other threads are active. */
     public static Shutdown onSignal(Runnable action) {
         Shutdown shutdown = new Shutdown(action);
         Runtime.getRuntime().addShutdownHook(shutdown.hook);
         return shutdown;
     }
 
-    /** There is something to be closed in good order from now on. */
+    /** Makes a later signal wait for {@link #close}. */
     public void hold() {
         held.set(true);
     }
 
-    /** Asks for the end, as a signal would. */
+    /** Requests shutdown, as a signal does. */
     public void request() {
         requested.countDown();
     }
@@ -88,7 +74,7 @@ public final class Shutdown implements AutoCloseable {
         }
     }
 
-    /** Ends the registration; idempotent, and harmless while the process ends. */
+    /** Removes the hook. Idempotent, and safe during JVM shutdown. */
     @Override
     public void close() {
         finished.countDown();

@@ -9,25 +9,19 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where a command reads and writes.
+ * The standard streams of a command.
  *
- * @param in standard input
- * @param out for results
- * @param err for progress and errors
- * @param isInteractive true if a person looks at {@code err}, so that a line may be rewritten
+ * @param out receives results
+ * @param err receives progress and errors
+ * @param isInteractive true if {@code err} is a terminal, so that a line can be redrawn
  */
 public record Terminal(InputStream in, PrintStream out, PrintStream err, boolean isInteractive) {
     private static final int BUFFER_SIZE = 1 << 16;
 
-    /** Set by the launcher, which can ask the system; Java says it in another way in each version. */
+    /** Set by the launcher, because terminal detection differs between Java versions. */
     private static final String INTERACTIVE = "tidemark.interactive";
 
-    /**
-     * The standard streams of this process, in UTF-8. Results are buffered, so {@code out} has to be flushed at the
-     * end.
-     *
-     * @return a terminal over the descriptors 0, 1 and 2
-     */
+    /** Returns this process's streams in UTF-8. The caller must flush {@code out}, which is buffered. */
     public static Terminal standard() {
         PrintStream out = new PrintStream(
                 new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_SIZE),

@@ -11,7 +11,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A thread that does something beside the caller's. Its thread is a daemon, so that it never holds up our end. */
+/** Runs tasks on a background daemon thread. */
 public final class Worker implements AutoCloseable {
     private final ExecutorService executor;
     private final List<Task<?>> tasks = new CopyOnWriteArrayList<>();
@@ -20,12 +20,6 @@ public final class Worker implements AutoCloseable {
         this.executor = executor;
     }
 
-    /**
-     * Makes a worker.
-     *
-     * @param name the name of its thread
-     * @return the worker, to be closed by the caller
-     */
     public static Worker named(String name) {
         return new Worker(Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, name);
@@ -34,11 +28,7 @@ public final class Worker implements AutoCloseable {
         }));
     }
 
-    /**
-     * Something to do.
-     *
-     * @param <T> what it gives
-     */
+    /** A task that runs after {@link #start} is called. */
     public static final class Task<T> {
         private final FutureTask<T> future;
         private final ExecutorService executor;
@@ -49,18 +39,11 @@ public final class Worker implements AutoCloseable {
             this.executor = executor;
         }
 
-        /** Begins. */
         public void start() {
             executor.execute(future);
         }
 
-        /**
-         * Waits for the end.
-         *
-         * @param timeout how long to wait at most
-         * @return what it gave
-         * @throws CommandFailure if it failed, or the time is over
-         */
+        /** Returns the result, or throws {@link CommandFailure} on failure or timeout. */
         public T await(Duration timeout) {
             try {
                 return future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -71,27 +54,17 @@ public final class Worker implements AutoCloseable {
                 }
                 throw new CommandFailure(String.valueOf(e.getCause()), e);
             } catch (TimeoutException e) {
-                throw new CommandFailure("a step did not end: timeout=" + timeout.toSeconds() + "s", e);
+                throw new CommandFailure("a step timed out: timeout=" + timeout.toSeconds() + "s", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new CommandFailure("interrupted while waiting for a step", e);
             }
         }
 
-        /**
-         * Checks whether the task has completed or failed.
-         *
-         * @return true if {@link #await} would not wait
-         */
         public boolean isDone() {
             return future.isDone();
         }
 
-        /**
-         * Tells whether it has failed already.
-         *
-         * @return true if {@link #await} would throw at once
-         */
         public boolean hasFailed() {
             if (!future.isDone()) {
                 return false;
@@ -108,13 +81,7 @@ public final class Worker implements AutoCloseable {
         }
     }
 
-    /**
-     * Prepares something to do.
-     *
-     * @param <T> what it gives
-     * @param action what to do
-     * @return the task, not begun
-     */
+    /** Creates a task without starting it. */
     public <T> Task<T> prepare(Callable<T> action) {
         Task<T> task = new Task<>(new FutureTask<>(action), executor);
         tasks.add(task);
@@ -122,7 +89,7 @@ public final class Worker implements AutoCloseable {
     }
 
     /**
-     * Takes no more tasks and interrupts the one that runs.
+     * Stops accepting tasks and interrupts the running one.
      *
      * @throws CommandFailure if a task had already failed and was not awaited
      */

@@ -2,18 +2,15 @@ package io.tidemark.tools.verify;
 
 import java.nio.ByteBuffer;
 
-/**
- * Opens the records of compressed batches. This package knows no codec; who looks at records passes one that does.
- */
+/** Decompresses batches. The caller supplies it, because this package depends on no codec. */
 @FunctionalInterface
 public interface BatchOpener {
     /**
-     * Opens the records of one batch.
+     * Returns the uncompressed records of a batch.
      *
-     * @param batch the whole batch with its header
-     * @return the records as they are without compression
-     * @throws IllegalArgumentException if they are damaged, saying how
-     * @throws NoCodecException if this process has no codec for them
+     * @param batch the whole batch, including its header
+     * @throws IllegalArgumentException if the records are corrupt
+     * @throws NoCodecException if the codec is unavailable
      */
     ByteBuffer open(byte[] batch);
 }

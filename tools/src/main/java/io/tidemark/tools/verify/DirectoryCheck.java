@@ -15,13 +15,10 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks a broker's data folder, or the folder of one partition, while nobody uses it: everything that docs/FORMAT.md
- * says of a folder. Nothing is written. Shares no code with the broker, so that a fault of the broker shows.
- */
+/** Checks an offline data directory or partition directory against docs/FORMAT.md, without modifying it. */
 public final class DirectoryCheck {
     private static final Pattern PARTITION = Pattern.compile("([a-zA-Z0-9._-]+)-(0|[1-9]\\d{0,9})");
-    private static final Pattern PUT_ASIDE = Pattern.compile(".*-(stray|delete|future)");
+    private static final Pattern INACTIVE = Pattern.compile(".*-(stray|delete|future)");
     private static final Set<String> KNOWN_FILES = Set.of(
             ".lock",
             ".kafka_cleanshutdown",
@@ -43,12 +40,10 @@ public final class DirectoryCheck {
     private final RecordCheck records;
 
     /**
-     * Prepares.
+     * Creates a check.
      *
-     * @param findings receives what is wrong, in the order of the files
-     * @param gapsAllowed whether offsets may be missing between batches, as in a log that was copied from a compacted
-     *     one
-     * @param opener opens compressed batches, whose records are checked too
+     * @param findings receives the problems in file order
+     * @param gapsAllowed whether to accept offset gaps between batches, as in a compacted log
      */
     public DirectoryCheck(Consumer<Finding> findings, boolean gapsAllowed, BatchOpener opener) {
         this.findings = findings;
@@ -56,17 +51,15 @@ public final class DirectoryCheck {
         this.records = new RecordCheck(opener, findings);
     }
 
-    private void find(Path file, String what, String advice) {
+    private void report(Path file, String what, String advice) {
         findings.accept(new Finding(file, 0, what, advice));
     }
 
     /**
-     * Checks a folder.
+     * Checks a data directory or partition directory.
      *
-     * @param path a data folder or a partition folder
-     * @throws NoSuchFileException if it is neither
-     * @throws DirectoryInUseException if a process uses it
-     * @throws IOException if it cannot be read
+     * @throws NoSuchFileException if the path is neither
+     * @throws DirectoryInUseException if a process has locked it
      */
     public void run(Path path) throws IOException {
         Path directory = path.toAbsolutePath().normalize();
@@ -75,8 +68,9 @@ public final class DirectoryCheck {
                     path.toString(),
                     null,
                     Files.exists(directory)
-                            ? "a file, not a folder; name the folder of the partition, which is checked as a whole"
-                            : "no such folder");
+                            ? "a file, not a directory; specify the partition directory, which is checked as a "
+                                    + "whole"
+                            : "no such directory");
         }
         if (isDataDirectory(directory)) {
             checkDataDirectory(directory);
@@ -84,11 +78,11 @@ public final class DirectoryCheck {
             checkPartition(directory, stopOf(directory));
         } else {
             throw new NoSuchFileException(
-                    path.toString(), null, "neither a data folder nor the folder of a partition; name one of them");
+                    path.toString(), null, "neither a data directory nor a partition directory; specify one of them");
         }
     }
 
-    /** How a partition was left: as the data folder says that it lies in, if it lies in one. */
+    /** Reads a partition's shutdown state from the enclosing data directory, if there is one. */
     private static StopState stopOf(Path partition) throws IOException {
         Path parent = partition.getParent();
         if (parent == null || !Files.exists(parent.resolve(DirectoryState.META))) {
@@ -98,7 +92,8 @@ public final class DirectoryCheck {
     }
 
     private static boolean isDataDirectory(Path directory) throws IOException {
-        if (Files.exists(directory.resolve(DirectoryState.META)) || Files.exists(directory.resolve(DirectoryState.STATE))) {
+        if (Files.exists(directory.resolve(DirectoryState.META))
+                || Files.exists(directory.resolve(DirectoryState.STATE))) {
             return true;
         }
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, Files::isDirectory)) {
@@ -159,27 +154,30 @@ public final class DirectoryCheck {
         String topic = name.substring(0, name.lastIndexOf('-'));
         String other = topicId == null ? null : topicIds.putIfAbsent(topic, topicId);
         if (other != null && !other.equals(topicId)) {
-            find(
+            report(
                     entry.resolve(PartitionCheck.METADATA),
                     "partitions of one topic have different topic ids: topicId=" + topicId + ", another partition's="
                             + other,
-                    "one of them belongs to a topic that was deleted: ask the cluster for the topic's id and move the"
-                            + " other folder away");
+                    "one of them belongs to a topic that was deleted: look up the id with 'tidemark topic"
+                            + " describe' and move the other directory elsewhere");
         }
     }
 
     private void checkOther(Path entry, String name, boolean isClean) {
-        boolean isFolder = Files.isDirectory(entry);
-        if (KNOWN_FILES.contains(name) || (isFolder && PUT_ASIDE.matcher(name).matches())) {
+        boolean isDirectory = Files.isDirectory(entry);
+        if (KNOWN_FILES.contains(name) || (isDirectory && INACTIVE.matcher(name).matches())) {
             return;
         }
         if (name.endsWith(".tmp") && KNOWN_FILES.contains(name.substring(0, name.length() - 4))) {
             if (isClean) {
-                find(entry, "left-over file of an action that was not finished", "delete it: nothing needs it");
+                report(entry, "left-over file from an incomplete operation", "it is safe to delete");
             }
             return;
         }
-        find(entry, "foreign " + (isFolder ? "folder" : "file") + " in the data folder", "move it away");
+        report(
+                entry,
+                "foreign " + (isDirectory ? "directory" : "file") + " in the data directory",
+                "move it elsewhere");
     }
 
     private void checkCheckpoints(Path directory, DirectoryState state, String name, PartitionCheck check) {
@@ -187,22 +185,22 @@ public final class DirectoryCheck {
         long recoveryPoint = state.recoveryPoints().getOrDefault(name, -1L);
         Path recoveryFile = directory.resolve(DirectoryState.RECOVERY_POINTS);
         if (recoveryPoint > end) {
-            find(
+            report(
                     recoveryFile,
                     "recovery point is beyond the end of the log: field=offset, log=" + name + ", recoveryPoint="
                             + recoveryPoint + ", logEndOffset=" + end,
                     Finding.LOST);
         } else if (state.stopOf(name).isClean() && state.isOurs() && recoveryPoint != end) {
-            find(
+            report(
                     recoveryFile,
                     "recovery point is not the end of a log that was closed: field=offset, log=" + name
                             + ", recoveryPoint=" + recoveryPoint + ", logEndOffset=" + end,
-                    "batches were added by somebody else, or the clean-stop marker is wrong: delete the marker, so"
-                            + " that the next start recovers");
+                    "batches were added by another program, or the clean shutdown marker is wrong: delete"
+                            + " the marker, so that the next start recovers");
         }
         long highWatermark = state.highWatermarks().getOrDefault(name, -1L);
         if (highWatermark > end) {
-            find(
+            report(
                     directory.resolve(DirectoryState.HIGH_WATERMARKS),
                     "high watermark is beyond the end of the log: field=offset, log=" + name + ", highWatermark="
                             + highWatermark + ", logEndOffset=" + end,
@@ -211,13 +209,13 @@ public final class DirectoryCheck {
         long logStart = state.logStarts().getOrDefault(name, -1L);
         Path startFile = directory.resolve(state.logStartsName());
         if (logStart > end) {
-            find(
+            report(
                     startFile,
                     "log start is beyond the end of the log: field=offset, log=" + name + ", logStartOffset=" + logStart
                             + ", logEndOffset=" + end,
                     Finding.LOST);
         } else if (logStart >= 0 && logStart < check.startOffset()) {
-            find(
+            report(
                     startFile,
                     "the first segments are missing: field=offset, log=" + name + ", logStartOffset=" + logStart
                             + ", first segment begins at=" + check.startOffset(),
@@ -232,9 +230,9 @@ public final class DirectoryCheck {
         Set<String> missing = new HashSet<>(state.recoveryPoints().keySet());
         missing.removeAll(partitions.keySet());
         for (String name : List.copyOf(missing)) {
-            find(
+            report(
                     directory.resolve(name),
-                    "the folder of a log is missing that was there at the clean stop: recoveryPoint="
+                    "a log directory is missing that existed at the clean shutdown: recoveryPoint="
                             + state.recoveryPoints().get(name),
                     Finding.LOST);
         }

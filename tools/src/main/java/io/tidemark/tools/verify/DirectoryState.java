@@ -12,15 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the small files of a data folder say.
+ * The metadata and checkpoints of a data directory. Maps are keyed by partition directory name.
  *
- * @param isClean whether the last process that used the folder closed it
- * @param isOurs whether Tidemark used the folder, and not Kafka alone
- * @param unrecovered logs that were left by a stop before that one which was not clean
- * @param closedSizes bytes of the segments that each log was closed with, by partition folder
- * @param recoveryPoints by partition folder
- * @param highWatermarks by partition folder
- * @param logStarts by partition folder
+ * @param isClean whether the last shutdown was clean
+ * @param isOurs whether Tidemark, and not only Kafka, has used the directory
+ * @param unrecovered logs that still need recovery from an earlier unclean shutdown
+ * @param closedSizes each log's total segment size in bytes when it was closed
  */
 record DirectoryState(
         boolean isClean,
@@ -30,38 +27,29 @@ record DirectoryState(
         Map<String, Long> recoveryPoints,
         Map<String, Long> highWatermarks,
         Map<String, Long> logStarts) {
-    /** Says whose the folder is. */
+    /** Holds the directory, cluster and broker ids. */
     static final String META = "meta.properties";
-    /** Says what was seen in the folder's life. */
+    /** Holds the broker's incarnation and related state. */
     static final String STATE = "tidemark.properties";
-    /** There after a clean stop only. */
+    /** Exists only after a clean shutdown. */
     static final String CLEAN_STOP = "tidemark.clean-stop";
-    /** Per log, the end of what is on the disk. */
+    /** Holds the offset up to which each log is durable. */
     static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
-    /** The same with a checksum, which counts in a folder that Tidemark used. */
+    /** A checksummed copy, authoritative once Tidemark has used the directory. */
     static final String OWN_RECOVERY_POINTS = "tidemark.recovery-points";
-    /** Per log, the high watermark. */
+
     static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
-    /** Per log, the first offset kept. */
     static final String LOG_STARTS = "log-start-offset-checkpoint";
-    /** The same with a checksum, which counts in a folder that Tidemark used. */
+    /** A checksummed copy, authoritative once Tidemark has used the directory. */
     static final String OWN_LOG_STARTS = "tidemark.log-starts";
 
     private static final String KAFKA_CLEAN_STOP = ".kafka_cleanshutdown";
 
-    /**
-     * Reads the files of a folder.
-     *
-     * @param directory a data folder
-     * @param findings receives what is wrong with them
-     * @return what they say
-     * @throws IOException if one cannot be read
-     */
     static DirectoryState read(Path directory, Consumer<Finding> findings) throws IOException {
         Reader reader = new Reader(directory, findings);
         reader.checkIdentity();
         boolean isOurs = Files.exists(directory.resolve(STATE));
-        Set<String> unrecovered = reader.unrecovered(reader.life());
+        Set<String> unrecovered = reader.unrecovered(reader.lastProcess());
         Map<String, Long> logStarts = reader.offsets(LOG_STARTS, false);
         if (isOurs) {
             logStarts = reader.ownLogStarts(logStarts);
@@ -78,21 +66,12 @@ record DirectoryState(
                 logStarts);
     }
 
-    /**
-     * The file of log starts that is believed.
-     *
-     * @return its name
-     */
+    /** Returns the name of the authoritative log start offset checkpoint. */
     String logStartsName() {
         return isOurs ? OWN_LOG_STARTS : LOG_STARTS;
     }
 
-    /**
-     * How a log was left.
-     *
-     * @param name of its folder
-     * @return its state
-     */
+    /** Returns the shutdown state of the log with this directory name. */
     StopState stopOf(String name) {
         return new StopState(
                 isClean && !unrecovered.contains(name),
@@ -102,28 +81,27 @@ record DirectoryState(
     }
 
     /**
-     * What a marker of a clean stop must name.
+     * The values that a clean shutdown marker must match.
      *
-     * @param incarnation the last one that began, -1 for none
-     * @param run the last one that wrote something, -1 when runs were not counted
+     * @param incarnation the latest incarnation, or -1
+     * @param run the latest run that wrote data, or -1 if runs were not counted
      */
     private record BrokerProcess(long incarnation, long run) {}
 
-    /** Reads the files one by one. */
     private record Reader(Path directory, Consumer<Finding> findings) {
         private static final String SIZE = "sizeBytes.";
         private static final String RESTORE =
-                "restore the file, or empty the folder and let the broker fetch its logs again";
+                "restore the file, or empty the directory and let the broker fetch its logs again";
         private static final String MARKER_ADVICE = "nothing is lost: the next start recovers all logs";
         private static final String HINT =
-                "delete the file while the broker is stopped: it is a hint, the next start writes it anew";
+                "delete the file while the broker is stopped: it is only a hint, and the next start " + "rewrites it";
         private static final String STARTS_ADVICE =
-                "restore the file, or delete it: records that were deleted within a first segment come back";
+                "restore the file, or delete it: deleted records in the first segment will reappear";
         private static final String POINTS_ADVICE =
                 "delete the file while the broker is stopped: the next start reads " + RECOVERY_POINTS;
         private static final List<String> CHECKPOINT_FIELDS = List.of("topic", "partition", "offset");
 
-        void find(String name, long position, String what, String advice) {
+        void report(String name, long position, String what, String advice) {
             findings.accept(new Finding(directory.resolve(name), position, what, advice));
         }
 
@@ -131,10 +109,10 @@ record DirectoryState(
             Path file = directory.resolve(META);
             String text = SmallFiles.read(file);
             if (text == null) {
-                find(META, 0, "the file that says whose folder it is is missing", RESTORE);
+                report(META, 0, "the directory's identity file is missing", RESTORE);
                 return;
             }
-            FieldCheck check = new FieldCheck(file, text, "identity is damaged", RESTORE, findings)
+            FieldCheck check = new FieldCheck(file, text, "identity is corrupt", RESTORE, findings)
                     .require("version", "0 or 1", Set.of("0", "1")::contains)
                     .allow("directory.id", "22 characters of base64url", id -> id.matches("[A-Za-z0-9_-]{22}"))
                     .allow("node.id", "a number from 0 to " + Integer.MAX_VALUE, DirectoryState::isNodeId)
@@ -145,20 +123,20 @@ record DirectoryState(
             }
             if (!check.has("broker.id") && check.has("cluster.id") != check.has("node.id")) {
                 String missing = check.has("cluster.id") ? "node.id" : "cluster.id";
-                check.report(missing, "it is missing beside the other id that a broker binds a folder to");
+                check.report(missing, "it is missing; cluster.id and node.id must be set together");
             }
         }
 
-        /** The last life of the folder; null if the file does not say. */
+        /** Returns null if the state file is missing or invalid. */
         @Nullable
-        BrokerProcess life() throws IOException {
-            String text = readSealed(STATE, "state of the folder is damaged", RESTORE);
+        BrokerProcess lastProcess() throws IOException {
+            String text = readChecksummed(STATE, "directory state is corrupt", RESTORE);
             if (text == null) {
                 return null;
             }
             String numbers = "a number, -1 for none";
             FieldCheck check = new FieldCheck(
-                            directory.resolve(STATE), text, "state of the folder is impossible", RESTORE, findings)
+                            directory.resolve(STATE), text, "directory state is invalid", RESTORE, findings)
                     .require("version", "1", "1"::equals)
                     .require("incarnation", numbers, FieldCheck::isNumberOrNone)
                     .require("intactSince", numbers, FieldCheck::isNumberOrNone)
@@ -171,7 +149,10 @@ record DirectoryState(
                     .allow("storedSince", numbers, FieldCheck::isNumberOrNone)
                     .allow("timeMs", "a number", time -> SmallFiles.number(time) >= 0)
                     .allow("nanoTime", "a number with or without a sign", DirectoryState::isSigned)
-                    .allow("wallClock", "entries timeMs@time whose first numbers grow", DirectoryState::isClockHistory);
+                    .allow(
+                            "wallClock",
+                            "entries timeMs@time in ascending order of timeMs",
+                            DirectoryState::isClockHistory);
             long incarnation = check.number("incarnation");
             if (check.isGood() && check.number("intactSince") > incarnation) {
                 check.report(
@@ -185,42 +166,40 @@ record DirectoryState(
             return check.isGood() ? new BrokerProcess(incarnation, check.number("run")) : null;
         }
 
-        /** The lines of a sealed file; null if it is missing, or damaged, which is reported. */
-        private @Nullable String readSealed(String name, String what, String advice) throws IOException {
+        /** Reads a checksummed file. Returns null if it is missing or corrupt, and reports corruption. */
+        private @Nullable String readChecksummed(String name, String what, String advice) throws IOException {
             Path file = directory.resolve(name);
             try {
                 String text = SmallFiles.read(file);
-                return text == null ? null : SmallFiles.unsealed(file, text);
-            } catch (InvalidLogException damaged) {
-                find(name, damaged.position(), what + ": " + damaged.what(), advice);
+                return text == null ? null : SmallFiles.verifyChecksum(file, text);
+            } catch (InvalidLogException corrupt) {
+                report(name, corrupt.position(), what + ": " + corrupt.what(), advice);
                 return null;
             }
         }
 
-        /**
-         * The logs that a clean stop did not vouch for; null if the last stop was not clean.
-         *
-         * @param life what the state of the folder says, null if nothing
-         */
+        /** Returns the logs that the clean shutdown marker excludes, or null if the shutdown was unclean. */
         @Nullable
-        Set<String> unrecovered(@Nullable BrokerProcess life) throws IOException {
-            String text = readSealed(CLEAN_STOP, "marker of a clean stop is damaged", MARKER_ADVICE);
+        Set<String> unrecovered(@Nullable BrokerProcess lastProcess) throws IOException {
+            String text = readChecksummed(CLEAN_STOP, "clean shutdown marker is corrupt", MARKER_ADVICE);
             if (text == null) {
                 return null;
             }
             FieldCheck check = new FieldCheck(
                             directory.resolve(CLEAN_STOP),
                             text,
-                            "marker of a clean stop is not believed",
+                            "clean shutdown marker is invalid",
                             MARKER_ADVICE,
                             findings)
                     .require("version", "1", "1"::equals)
                     .require(
                             "incarnation",
-                            "that of " + STATE + "=" + (life == null ? "none" : life.incarnation()),
-                            value -> life != null && value.equals(String.valueOf(life.incarnation())));
-            if (life != null && check.number("run") != life.run()) {
-                check.report("run", "stored=" + check.number("run") + ", expected=that of " + STATE + "=" + life.run());
+                            "that of " + STATE + "=" + (lastProcess == null ? "none" : lastProcess.incarnation()),
+                            value -> lastProcess != null && value.equals(String.valueOf(lastProcess.incarnation())));
+            if (lastProcess != null && check.number("run") != lastProcess.run()) {
+                check.report(
+                        "run",
+                        "stored=" + check.number("run") + ", expected=that of " + STATE + "=" + lastProcess.run());
             }
             Set<String> unrecovered = new HashSet<>();
             for (SmallFiles.Line line : SmallFiles.lines(text)) {
@@ -229,10 +208,10 @@ record DirectoryState(
                 if (line.text().startsWith("unrecovered=")) {
                     unrecovered.add(value);
                     if (!Files.isDirectory(directory.resolve(value))) {
-                        find(
+                        report(
                                 CLEAN_STOP,
                                 line.position(),
-                                "marker of a clean stop names a log that is not there: field=unrecovered, log=" + value,
+                                "clean shutdown marker lists a missing log: field=unrecovered, log=" + value,
                                 Finding.LOST);
                     }
                 }
@@ -240,7 +219,7 @@ record DirectoryState(
             return check.isGood() ? unrecovered : null;
         }
 
-        /** The sizes in a marker of a clean stop that was found good. */
+        /** Reads the log sizes from a clean shutdown marker that has been validated. */
         Map<String, Long> closedSizes() throws IOException {
             Map<String, Long> sizes = new TreeMap<>();
             String text = SmallFiles.read(directory.resolve(CLEAN_STOP));
@@ -253,31 +232,31 @@ record DirectoryState(
             return sizes;
         }
 
-        /** What Tidemark's own file says of the log starts; Kafka's must say the same after a stop of Tidemark's. */
-        Map<String, Long> ownLogStarts(Map<String, Long> kafkas) throws IOException {
+        /** Reads Tidemark's log start offsets. Kafka's checkpoint must match them after a clean shutdown. */
+        Map<String, Long> ownLogStarts(Map<String, Long> kafkaOffsets) throws IOException {
             Map<String, Long> own = offsets(OWN_LOG_STARTS, true);
             boolean isThere = Files.exists(directory.resolve(OWN_LOG_STARTS));
             boolean isClosed = Files.exists(directory.resolve(CLEAN_STOP));
-            if (isClosed && !own.equals(kafkas) && (isThere || !kafkas.isEmpty())) {
-                find(
+            if (isClosed && !own.equals(kafkaOffsets) && (isThere || !kafkaOffsets.isEmpty())) {
+                report(
                         LOG_STARTS,
                         0,
-                        "log starts for Kafka's tools are not those of " + OWN_LOG_STARTS + ": stored=" + kafkas
+                        "log starts for Kafka's tools do not match " + OWN_LOG_STARTS + ": stored=" + kafkaOffsets
                                 + ", expected=" + own,
                         "delete the file while the broker is stopped: Tidemark does not read it");
             }
             return own;
         }
 
-        /** Tidemark's own file of the recovery points must be whole, and after a clean stop say what Kafka's does. */
-        void checkOwnRecoveryPoints(Map<String, Long> kafkas) throws IOException {
+        /** Tidemark's recovery points must be intact, and match Kafka's checkpoint after a clean shutdown. */
+        void checkOwnRecoveryPoints(Map<String, Long> kafkaOffsets) throws IOException {
             Map<String, Long> own = offsets(OWN_RECOVERY_POINTS, true);
-            if (!own.isEmpty() && Files.exists(directory.resolve(CLEAN_STOP)) && !own.equals(kafkas)) {
-                find(
+            if (!own.isEmpty() && Files.exists(directory.resolve(CLEAN_STOP)) && !own.equals(kafkaOffsets)) {
+                report(
                         OWN_RECOVERY_POINTS,
                         0,
-                        "recovery points are not those of " + RECOVERY_POINTS + ": stored=" + own + ", expected="
-                                + kafkas,
+                        "recovery points do not match " + RECOVERY_POINTS + ": stored=" + own + ", expected="
+                                + kafkaOffsets,
                         POINTS_ADVICE);
             }
         }
@@ -290,8 +269,7 @@ record DirectoryState(
             };
         }
 
-        /** What a checkpoint says. */
-        Map<String, Long> offsets(String name, boolean isSealed) throws IOException {
+        Map<String, Long> offsets(String name, boolean hasChecksum) throws IOException {
             Map<String, Long> offsets = new TreeMap<>();
             Path file = directory.resolve(name);
             try {
@@ -299,19 +277,19 @@ record DirectoryState(
                 if (text == null) {
                     return offsets;
                 }
-                String content = isSealed ? SmallFiles.unsealed(file, text) : text;
+                String content = hasChecksum ? SmallFiles.verifyChecksum(file, text) : text;
                 for (SmallFiles.Entry entry : SmallFiles.entries(file, content, CHECKPOINT_FIELDS)) {
                     String log = entry.fields().get(0) + "-" + entry.fields().get(1);
                     if (offsets.put(log, entry.number(2)) != null) {
-                        find(
+                        report(
                                 name,
                                 entry.position(),
-                                "checkpoint names a log twice: field=topic, log=" + log,
+                                "checkpoint lists a log twice: field=topic, log=" + log,
                                 adviceOf(name));
                     }
                 }
-            } catch (InvalidLogException damaged) {
-                find(name, damaged.position(), "checkpoint is damaged: " + damaged.what(), adviceOf(name));
+            } catch (InvalidLogException corrupt) {
+                report(name, corrupt.position(), "checkpoint is corrupt: " + corrupt.what(), adviceOf(name));
             }
             return offsets;
         }

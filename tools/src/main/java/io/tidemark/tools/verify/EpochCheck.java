@@ -9,16 +9,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares {@code leader-epoch-checkpoint} with the epochs in the batches, which it is told in order. Each epoch of the
- * batches must have an entry that says where its first batch begins. The first entry may begin earlier, in a part of
- * the log that was deleted; entries at or behind the end of the log are epochs without records. Kafka moves the
- * first entry up to the log start offset, and its compaction leaves entries that point into offset gaps.
+ * Compares {@code leader-epoch-checkpoint} with a log's batches, supplied in order. Each epoch needs an entry with the
+ * offset of its first batch. The first entry may point into deleted records; entries at or after the log end are epochs
+ * without records. Kafka advances the first entry to the log start offset, and its compaction leaves entries that point
+ * into offset gaps.
  */
 final class EpochCheck {
     private static final String FILE_NAME = "leader-epoch-checkpoint";
     private static final List<String> FIELDS = List.of("epoch", "startOffset");
 
-    /** An epoch and where it begins. */
     private record Entry(long epoch, long startOffset, long position) {}
 
     private final Path file;
@@ -29,22 +28,11 @@ final class EpochCheck {
 
     private long endOffset;
 
-    /**
-     * Prepares.
-     *
-     * @param directory a partition folder
-     * @param findings receives what is wrong
-     */
     EpochCheck(Path directory, Consumer<Finding> findings) {
         this.file = directory.resolve(FILE_NAME);
         this.findings = findings;
     }
 
-    /**
-     * Takes the next batch of the log.
-     *
-     * @param batch that was read
-     */
     void onBatch(LoggedBatch batch) {
         if (expected.isEmpty() || expected.get(expected.size() - 1).epoch() < batch.leaderEpoch()) {
             expected.add(new Entry(batch.leaderEpoch(), batch.baseOffset(), 0));
@@ -53,22 +41,21 @@ final class EpochCheck {
         endOffset = batch.lastOffset() + 1;
     }
 
-    private void find(long position, String what) {
+    private void report(long position, String what) {
         findings.accept(new Finding(file, position, what, Finding.REBUILD));
     }
 
     /**
-     * Compares.
+     * Runs the comparison.
      *
-     * @param isWhole whether all batches were seen and the log was closed; else only the form of the file is checked
-     * @param logStartMax the highest offset at which the log may start
-     * @throws IOException if the file cannot be read
+     * @param isWhole whether the log was closed and all batches were read; if not, only the file's format is checked
+     * @param logStartMax the highest possible log start offset
      */
     void finish(boolean isWhole, long logStartMax) throws IOException {
         String text = SmallFiles.read(file);
         if (text == null) {
             if (isWhole && !expected.isEmpty()) {
-                find(0, "the history of epochs is missing: epochs in the batches=" + expected.size());
+                report(0, "the leader epoch checkpoint is missing: epochs in the batches=" + expected.size());
             }
             return;
         }
@@ -78,16 +65,16 @@ final class EpochCheck {
                 found.add(new Entry(entry.number(0), entry.number(1), entry.position()));
             }
         } catch (InvalidLogException e) {
-            find(e.position(), "the history of epochs cannot be read: " + e.what());
+            report(e.position(), "the leader epoch checkpoint cannot be read: " + e.what());
             return;
         }
         for (int i = 1; i < found.size(); i++) {
             boolean isEpoch = found.get(i).epoch() <= found.get(i - 1).epoch();
             if (isEpoch || found.get(i).startOffset() <= found.get(i - 1).startOffset()) {
-                find(
+                report(
                         found.get(i).position(),
-                        "epochs do not grow: field=" + FIELDS.get(isEpoch ? 0 : 1) + ", " + describe(found.get(i))
-                                + ", before: " + describe(found.get(i - 1)));
+                        "epochs are not increasing: field=" + FIELDS.get(isEpoch ? 0 : 1) + ", "
+                                + describe(found.get(i)) + ", before: " + describe(found.get(i - 1)));
                 return;
             }
         }
@@ -123,24 +110,24 @@ final class EpochCheck {
                 Entry extra = found.get(at++);
                 // An epoch whose records were all deleted starts in a gap.
                 if (extra.startOffset() < gapStart || extra.startOffset() >= want.startOffset()) {
-                    find(extra.position(), "no batch has the epoch of an entry: field=epoch, " + describe(extra));
+                    report(extra.position(), "no batch has the epoch of an entry: field=epoch, " + describe(extra));
                 }
             }
             if (at == found.size() || found.get(at).epoch() != want.epoch()) {
-                find(0, "an epoch of the batches has no entry: " + describe(want));
+                report(0, "an epoch of the batches has no entry: " + describe(want));
                 continue;
             }
             Entry entry = found.get(at++);
             if (entry.startOffset() < gapStart || entry.startOffset() > want.startOffset()) {
-                find(
+                report(
                         entry.position(),
-                        "an epoch begins elsewhere than the entry says: field=startOffset, " + describe(entry)
-                                + ", first batch at=" + want.startOffset());
+                        "epoch start offset mismatch: field=startOffset, " + describe(entry) + ", first batch at="
+                                + want.startOffset());
             }
         }
         for (; at < found.size(); at++) {
             if (found.get(at).startOffset() < endOffset) {
-                find(
+                report(
                         found.get(at).position(),
                         "no batch has the epoch of an entry: field=epoch, " + describe(found.get(at)));
             }

@@ -14,15 +14,6 @@ final class FieldCheck {
     private final Consumer<Finding> findings;
     private boolean isGood = true;
 
-    /**
-     * Prepares.
-     *
-     * @param file the file
-     * @param text what it says
-     * @param what what to say of the file when a field is wrong
-     * @param advice what to do then
-     * @param findings receives what is wrong
-     */
     FieldCheck(Path file, String text, String what, String advice, Consumer<Finding> findings) {
         this.file = file;
         this.values = SmallFiles.values(text);
@@ -31,90 +22,48 @@ final class FieldCheck {
         this.findings = findings;
     }
 
-    /**
-     * Whether the text is one of whole numbers from -1 on, which stands for none.
-     *
-     * @param text the value of a field
-     * @return false for anything else
-     */
     static boolean isNumberOrNone(String text) {
         return text.equals("-1") || SmallFiles.number(text) >= 0;
     }
 
-    /**
-     * Checks a field that must be there.
-     *
-     * @param name of the field
-     * @param expected what the value must be, in words
-     * @param isRight whether a value is right
-     * @return this
-     */
-    FieldCheck require(String name, String expected, Predicate<String> isRight) {
+    /** Checks a required field. {@code expected} describes the valid values. */
+    FieldCheck require(String name, String expected, Predicate<String> isValid) {
         if (values.containsKey(name)) {
-            return allow(name, expected, isRight);
+            return allow(name, expected, isValid);
         }
-        find(0, "field=" + name + ", it is missing, expected=" + expected);
+        report(0, "field=" + name + ", it is missing, expected=" + expected);
         return this;
     }
 
-    /**
-     * Checks a field that may be missing.
-     *
-     * @param name of the field
-     * @param expected what the value must be, in words
-     * @param isRight whether a value is right
-     * @return this
-     */
-    FieldCheck allow(String name, String expected, Predicate<String> isRight) {
+    /** Checks an optional field. */
+    FieldCheck allow(String name, String expected, Predicate<String> isValid) {
         SmallFiles.Line value = values.get(name);
-        if (value != null && !isRight.test(value.text())) {
-            find(value.position(), "field=" + name + ", stored=" + value.text() + ", expected=" + expected);
+        if (value != null && !isValid.test(value.text())) {
+            report(value.position(), "field=" + name + ", stored=" + value.text() + ", expected=" + expected);
         }
         return this;
     }
 
-    /**
-     * Reports a field.
-     *
-     * @param name of the field
-     * @param problem what is wrong with it
-     */
     void report(String name, String problem) {
         SmallFiles.Line value = values.get(name);
-        find(value == null ? 0 : value.position(), "field=" + name + ", " + problem);
+        report(value == null ? 0 : value.position(), "field=" + name + ", " + problem);
     }
 
-    /**
-     * The value of a field that is a number.
-     *
-     * @param name of the field
-     * @return the number; -1 when it is missing or none
-     */
+    /** Returns the value, or -1 if it is missing or not a number. */
     long number(String name) {
         SmallFiles.Line value = values.get(name);
         return value == null ? -1 : SmallFiles.number(value.text());
     }
 
-    /**
-     * Whether a field is there.
-     *
-     * @param name of the field
-     * @return true when the file has a line for it
-     */
     boolean has(String name) {
         return values.containsKey(name);
     }
 
-    /**
-     * Whether nothing was wrong so far.
-     *
-     * @return false after the first finding
-     */
     boolean isGood() {
         return isGood;
     }
 
-    private void find(long position, String problem) {
+    private void report(long position, String problem) {
         isGood = false;
         findings.accept(new Finding(file, position, what + ": " + problem, advice));
     }

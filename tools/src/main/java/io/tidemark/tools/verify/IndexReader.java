@@ -11,24 +11,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the files that were derived from a segment: its offset index (entries of offset minus base, 4 bytes, and
- * position, 4 bytes), its time index (timestamp, 8 bytes, and offset minus base, 4 bytes), its summary (40 bytes) and
- * the snapshot of the producers in front of it.
+ * Reads a segment's derived files: the offset index (4-byte relative offset, 4-byte position), time index (8-byte
+ * timestamp, 4-byte relative offset), summary (40 bytes) and producer snapshot.
  */
 final class IndexReader {
-    /** Suffixes of the files that can be read. */
     static final List<String> SUFFIXES = List.of(".index", ".timeindex", ".summary", SnapshotReader.SUFFIX);
 
     private static final int SUMMARY_LENGTH = 40;
 
     private IndexReader() {}
 
-    /**
-     * Tells whether a file is one that can be read here.
-     *
-     * @param file any path
-     * @return true for 20 digits and one of the suffixes
-     */
     static boolean isIndex(Path file) {
         String name = String.valueOf(file.getFileName());
         return SUFFIXES.stream()
@@ -37,12 +29,9 @@ final class IndexReader {
     }
 
     /**
-     * Reads all entries.
+     * Returns the fields of each entry, in order.
      *
-     * @param file for which {@link #isIndex} says true
-     * @return one map from field names to values per entry, in their order
-     * @throws InvalidLogException if the file has no whole number of entries, or entries do not grow
-     * @throws IOException if it cannot be read
+     * @throws InvalidLogException if an entry is incomplete or out of order
      */
     static List<Map<String, Object>> read(Path file) throws IOException {
         String name = String.valueOf(file.getFileName());
@@ -72,7 +61,7 @@ final class IndexReader {
             }
             if (offset <= before) {
                 throw new InvalidLogException(
-                        "entries of an index do not grow: offset=" + offset + ", before=" + before, file, at);
+                        "entries of an index are not increasing: offset=" + offset + ", before=" + before, file, at);
             }
             before = offset;
             entries.add(entry);
@@ -109,9 +98,7 @@ final class IndexReader {
     private static Map<String, Object> summary(Path file, ByteBuffer bytes) throws InvalidLogException {
         if (bytes.remaining() != SUMMARY_LENGTH) {
             throw new InvalidLogException(
-                    "a summary has another length: size=" + bytes.remaining() + ", expected=" + SUMMARY_LENGTH,
-                    file,
-                    0);
+                    "summary has the wrong size: size=" + bytes.remaining() + ", expected=" + SUMMARY_LENGTH, file, 0);
         }
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("version", bytes.getInt());

@@ -21,7 +21,7 @@ public final class LogDump {
     private final boolean asJson;
     private boolean withIndexes;
     private BatchOpener opener = batch -> {
-        throw new IllegalArgumentException("compressed batches are not opened here");
+        throw new IllegalArgumentException("no decompressor is configured");
     };
 
     private LogDump(PrintStream out, boolean withRecords, boolean asJson) {
@@ -30,57 +30,31 @@ public final class LogDump {
         this.asJson = asJson;
     }
 
-    /**
-     * Prints the entries of the indexes too, after the batches of their partition.
-     *
-     * @param value whether to print them; they are not by default
-     * @return this
-     */
+    /** Sets whether to print index entries after each partition's batches. Off by default. */
     public LogDump indexes(boolean value) {
         withIndexes = value;
         return this;
     }
 
-    /**
-     * Opens compressed batches, which is needed to print their records.
-     *
-     * @param value the codecs
-     * @return this
-     */
+    /** Sets the decompressor, which is needed to print the records of compressed batches. */
     public LogDump openWith(BatchOpener value) {
         opener = value;
         return this;
     }
 
-    /**
-     * Prints for people.
-     *
-     * @param out receives the lines
-     * @param withRecords whether to print the records too
-     * @return the printer
-     */
     public static LogDump text(PrintStream out, boolean withRecords) {
         return new LogDump(out, withRecords, false);
     }
 
-    /**
-     * Prints one JSON object per line.
-     *
-     * @param out receives the lines
-     * @param withRecords whether to print the records too
-     * @return the printer
-     */
     public static LogDump json(PrintStream out, boolean withRecords) {
         return new LogDump(out, withRecords, true);
     }
 
     /**
-     * Prints a segment file, an index or summary of one, a partition folder, or each partition folder of a data folder.
+     * Prints a segment, an index file, a partition directory or a data directory.
      *
-     * @param path the file or folder
-     * @throws NoSuchFileException if there is no such file or folder, or no segment file in it, or it is another file
-     * @throws InvalidLogException if a file holds no valid batches
-     * @throws IOException if a file cannot be read
+     * @throws NoSuchFileException if the path is none of these
+     * @throws InvalidLogException if a file is corrupt
      */
     public void print(Path path) throws IOException {
         if (IndexReader.isIndex(path) && !Files.isDirectory(path)) {
@@ -92,8 +66,8 @@ public final class LogDump {
                 throw new NoSuchFileException(
                         path.toString(),
                         null,
-                        "neither a segment (.log) nor an index of one (.index, .timeindex, .summary, .snapshot); name"
-                                + " one of them, or a folder");
+                        "neither a segment (.log) nor an index of one (.index, .timeindex, .summary, "
+                                + ".snapshot); specify one of them, or a directory");
             }
             dump(List.of(path));
             return;
@@ -106,7 +80,9 @@ public final class LogDump {
         List<Path> partitions = partitionsOf(path);
         if (partitions.isEmpty()) {
             throw new NoSuchFileException(
-                    path.toString(), null, "no .log file in it or in its folders; name a broker's data folder");
+                    path.toString(),
+                    null,
+                    "no .log file in it or in its directories; specify a broker's data directory");
         }
         for (Path partition : partitions) {
             dump(PartitionReader.segmentsOf(partition));

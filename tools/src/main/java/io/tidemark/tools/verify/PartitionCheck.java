@@ -11,9 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the folder of one partition: its batches, what is derived from them, and that there is nothing else in it. */
+/** Checks a partition directory: its batches, its derived files, and any unexpected files. */
 final class PartitionCheck {
-    /** Names the topic id. */
     static final String METADATA = "partition.metadata";
 
     private static final String RECOVERED = "tidemark.recovered";
@@ -26,7 +25,7 @@ final class PartitionCheck {
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
-    /** What is left to be compared at the end of a segment. */
+    /** A check to run after the last batch of a segment. */
     @FunctionalInterface
     private interface End {
         void run() throws IOException;
@@ -45,16 +44,8 @@ final class PartitionCheck {
     private boolean isWhole = true;
     private @Nullable String topicId;
 
-    /**
-     * Prepares.
-     *
-     * @param directory a partition folder
-     * @param stop how it was left
-     * @param gapsAllowed whether offsets may be missing between batches
-     * @param records checks the records of each batch
-     * @param findings receives what is wrong
-     */
-    PartitionCheck(Path directory, StopState stop, boolean gapsAllowed, RecordCheck records, Consumer<Finding> findings) {
+    PartitionCheck(
+            Path directory, StopState stop, boolean gapsAllowed, RecordCheck records, Consumer<Finding> findings) {
         this.directory = directory;
         this.stop = stop;
         this.gapsAllowed = gapsAllowed;
@@ -63,25 +54,20 @@ final class PartitionCheck {
         this.epochs = new EpochCheck(directory, findings);
     }
 
-    private void find(Path file, long position, String what, String advice) {
+    private void report(Path file, long position, String what, String advice) {
         findings.accept(new Finding(file, position, what, advice));
     }
 
-    /**
-     * Checks the folder.
-     *
-     * @throws IOException if it cannot be read
-     */
     void run() throws IOException {
         checkNames();
         checkMetadata();
         List<Path> segments = PartitionReader.segmentsOf(directory);
         if (segments.isEmpty()) {
-            find(directory, 0, "the folder of a log holds no segment", Finding.LOST);
+            report(directory, 0, "a log directory holds no segment", Finding.LOST);
             return;
         }
         if (stop.isClean()) {
-            // They are not forced: after an unclean stop they may hold anything, and are compared before they are used.
+            // Snapshots are not fsynced. After a crash they may be invalid, and the broker validates them before use.
             snapshots = new SnapshotCheck(directory, findings);
         }
         checkSize(segments);
@@ -105,7 +91,7 @@ final class PartitionCheck {
             sizeBytes += Files.size(segment);
         }
         if (sizeBytes < stop.closedSizeBytes()) {
-            find(
+            report(
                     directory,
                     0,
                     "the log is smaller than when it was closed: sizeBytes=" + sizeBytes + ", expectedBytes="
@@ -118,13 +104,13 @@ final class PartitionCheck {
         for (Path entry : entriesOf(directory)) {
             String name = String.valueOf(entry.getFileName());
             if (Files.isDirectory(entry)) {
-                find(entry, 0, "foreign folder in the folder of a log", "move it away");
+                report(entry, 0, "foreign directory in a log directory", "move it elsewhere");
             } else if (LEFT_OVER.matcher(name).matches()) {
-                checkLeftOver(entry, "left-over file of an action that was not finished");
+                checkLeftOver(entry, "left-over file from an incomplete operation");
             } else if (!KNOWN.matcher(name).matches()) {
-                find(entry, 0, "foreign file in the folder of a log", "move it away");
+                report(entry, 0, "foreign file in a log directory", "move it elsewhere");
             } else if (name.endsWith(".truncated")) {
-                checkLeftOver(entry, "mark of a truncation that was not finished");
+                checkLeftOver(entry, "marker of an incomplete truncation");
             } else if (name.matches(".*(index|\\.summary)") && !Files.exists(logOf(entry))) {
                 checkLeftOver(
                         entry,
@@ -137,28 +123,33 @@ final class PartitionCheck {
             } else if (name.equals(FAILED)) {
                 checkFailed(entry);
             } else if (name.equals(MISSING)) {
-                find(
+                report(
                         entry,
                         0,
-                        "the log was found smaller than it had been closed, and refused",
-                        Finding.LOST + "; to go on with what is left, delete this file");
+                        "the log was found smaller than at its last close, and was rejected",
+                        Finding.LOST + "; to continue with the remaining records, delete this file");
             }
         }
     }
 
-    /** Never forced: a machine that stopped may have lost its bytes, but not written others. */
+    /** This marker is not fsynced, so it may be empty or zeroed after a power failure. */
     private void checkRecovered(Path file) throws IOException {
         String advice = "delete it while the broker is stopped: the next start recovers the log instead";
         try {
             String text = SmallFiles.read(file);
             if (text != null && text.chars().anyMatch(c -> c != 0)) {
-                new FieldCheck(file, SmallFiles.unsealed(file, text), "mark of a recovery is damaged", advice, findings)
+                new FieldCheck(
+                                file,
+                                SmallFiles.verifyChecksum(file, text),
+                                "recovery marker is corrupt",
+                                advice,
+                                findings)
                         .require("version", "1", "1"::equals)
                         .require("bootId", "an id", id -> !id.isEmpty())
                         .require("mountId", "an id", id -> !id.isEmpty());
             }
-        } catch (InvalidLogException damaged) {
-            find(file, damaged.position(), "mark of a recovery is damaged: " + damaged.what(), advice);
+        } catch (InvalidLogException corrupt) {
+            report(file, corrupt.position(), "recovery marker is corrupt: " + corrupt.what(), advice);
         }
     }
 
@@ -166,10 +157,10 @@ final class PartitionCheck {
         try {
             String text = SmallFiles.read(file);
             if (text != null) {
-                SmallFiles.unsealed(file, text);
+                SmallFiles.verifyChecksum(file, text);
             }
         } catch (InvalidLogException corrupt) {
-            find(
+            report(
                     file,
                     corrupt.position(),
                     "replica metadata is corrupt: " + corrupt.what(),
@@ -178,20 +169,14 @@ final class PartitionCheck {
     }
 
     private void checkFailed(Path file) throws IOException {
-        String advice = "check the disk; the next start writes anew what is not known to be on it";
-        find(file, 0, "a write or force of the log failed" + (stop.isClean() ? ", yet it was closed" : ""), advice);
+        String advice = "check the disk; the next start rewrites data that may not be durable";
+        report(file, 0, "a write or fsync of the log failed" + (stop.isClean() ? ", yet it was closed" : ""), advice);
         if (Files.size(file) > 0) {
-            find(file, 0, "mark of a failure is not empty: sizeBytes=" + Files.size(file), advice);
+            report(file, 0, "failure marker is not empty: sizeBytes=" + Files.size(file), advice);
         }
     }
 
-    /**
-     * The entries of a folder.
-     *
-     * @param directory to list
-     * @return paths, sorted by name
-     * @throws IOException if it cannot be read
-     */
+    /** Lists a directory, sorted by name. */
     static List<Path> entriesOf(Path directory) throws IOException {
         List<Path> entries = new ArrayList<>();
         try (DirectoryStream<Path> found = Files.newDirectoryStream(directory)) {
@@ -201,10 +186,10 @@ final class PartitionCheck {
         return entries;
     }
 
-    /** The next start removes these; after a clean stop there are none. */
+    /** Leftover files are expected only after a crash; the next start deletes them. */
     private void checkLeftOver(Path file, String what) {
         if (stop.isClean()) {
-            find(file, 0, what, "nothing needs it: the next start after an unclean stop removes it, or delete it");
+            report(file, 0, what, "it is safe to delete; recovery after an unclean shutdown also removes it");
         }
     }
 
@@ -217,7 +202,11 @@ final class PartitionCheck {
         Path file = directory.resolve(METADATA);
         String text = SmallFiles.read(file);
         if (text == null) {
-            find(file, 0, "the file with the topic id is missing", "restore it; a broker moves such a folder aside");
+            report(
+                    file,
+                    0,
+                    "the file with the topic id is missing",
+                    "restore it; a broker quarantines a directory without it");
             return;
         }
         Matcher match = TOPIC_ID.matcher(text);
@@ -225,11 +214,11 @@ final class PartitionCheck {
             topicId = match.group(1);
         } else {
             boolean isVersion = text.startsWith("version: 0\n");
-            find(
+            report(
                     file,
                     isVersion ? text.indexOf('\n') + 1 : 0,
-                    "the file names no topic id: field=" + (isVersion ? "topic_id" : "version"),
-                    "restore it; a broker moves such a folder aside");
+                    "the file contains no topic id: field=" + (isVersion ? "topic_id" : "version"),
+                    "restore it; a broker quarantines a directory without it");
         }
     }
 
@@ -237,10 +226,10 @@ final class PartitionCheck {
         boolean isLast = nextBase == Long.MAX_VALUE;
         long base = baseOffset(file);
         if (base > endOffset && !gapsAllowed) {
-            find(
+            report(
                     file,
                     0,
-                    "offsets are missing in front of the segment: from=" + endOffset + ", to=" + base,
+                    "offsets are missing before the segment: from=" + endOffset + ", to=" + base,
                     Finding.LOST + " (or use --allow-gaps for a log that was copied from a compacted one)");
         }
         endOffset = Math.max(endOffset, base);
@@ -265,12 +254,12 @@ final class PartitionCheck {
             throws IOException {
         for (LoggedBatch batch = next(reader); batch != null; batch = next(reader)) {
             if (batch.baseOffset() >= nextBase && !stop.isClean()) {
-                // What a truncation left behind the end; the next start cuts it.
+                // Stale data from a truncation; the next start removes it.
                 return;
             }
             checkOrder(file, base, nextBase, batch);
             if (batch.lastOffset() < nextBase) {
-                // A wrong offset is reported once, and not with every batch after it.
+                // Report a wrong offset once, not for every later batch.
                 endOffset = Math.max(endOffset, batch.lastOffset() + 1);
             }
             lastEpoch = Math.max(lastEpoch, batch.leaderEpoch());
@@ -285,19 +274,19 @@ final class PartitionCheck {
     }
 
     private @Nullable LoggedBatch next(SegmentCheck reader) throws IOException {
-        return reader.next(damaged -> {
+        return reader.next(corrupt -> {
             isWhole = false;
-            find(
-                    damaged.file(),
-                    damaged.position(),
-                    damaged.what(),
+            report(
+                    corrupt.file(),
+                    corrupt.position(),
+                    corrupt.what(),
                     stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
         });
     }
 
     private static String tornAdvice() {
-        return "the log was not closed and this is behind its recovery point: the next start cuts it"
-                + " if it is torn, and rejects the log if it has an unsupported format";
+        return "the log was not closed and this is past its recovery point: the next start truncates"
+                + " it if it is torn, and rejects the log if it has an unsupported format";
     }
 
     private void checkOrder(Path file, long base, long nextBase, LoggedBatch batch) {
@@ -310,46 +299,46 @@ final class PartitionCheck {
             problem =
                     "batch reaches into the next segment: lastOffset=" + batch.lastOffset() + ", next base=" + nextBase;
         } else if (batch.baseOffset() > endOffset && !gapsAllowed) {
-            problem = "offsets are missing in front of the batch: from=" + endOffset + ", to=" + batch.baseOffset();
+            problem = "offsets are missing before the batch: from=" + endOffset + ", to=" + batch.baseOffset();
         } else if (batch.leaderEpoch() < lastEpoch) {
-            problem = "leader epochs go back: baseOffset=" + batch.baseOffset() + ", leaderEpoch=" + batch.leaderEpoch()
-                    + ", before=" + lastEpoch;
+            problem = "leader epochs decrease: baseOffset=" + batch.baseOffset() + ", leaderEpoch="
+                    + batch.leaderEpoch() + ", before=" + lastEpoch;
         }
         if (problem != null) {
-            find(file, batch.position(), problem, stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
+            report(file, batch.position(), problem, stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
         }
     }
 
-    /** What stands behind the last batch of a file. */
+    /** Checks the bytes after the last batch. */
     private void checkTail(Path file, boolean isLast, SegmentCheck reader) throws IOException {
         if (!reader.isZeroFromHere()) {
             isWhole = false;
             boolean mayBeTorn = stop.mayBeTornAt(endOffset);
-            find(
+            report(
                     file,
                     reader.position(),
-                    (mayBeTorn ? "torn tail: " : "damage: ") + reader.problem() + ", offset=" + endOffset,
+                    (mayBeTorn ? "torn tail: " : "corruption: ") + reader.problem() + ", offset=" + endOffset,
                     mayBeTorn ? tornAdvice() : Finding.FETCH);
         } else if (stop.isClean() || (!isLast && endOffset < stop.recoveryPoint())) {
-            find(
+            report(
                     file,
                     reader.position(),
-                    "unused zeros behind the last batch of a file that was closed: offset=" + endOffset,
+                    "unused zeros after the last batch of a file that was closed: offset=" + endOffset,
                     isLast
-                            ? "the log was not closed; the next start cuts them, Kafka's tools stop at them"
+                            ? "the log was not closed; the next start truncates them, Kafka's tools stop at them"
                             : Finding.LOST);
         }
     }
 
-    /** Where a truncation says that the live part of a file ends; what is behind it is dead. */
+    /** Returns the valid length from the truncation marker, or {@code Long.MAX_VALUE} without one. */
     private long liveSize(Path file) throws IOException {
-        Path mark = Path.of(file.toString().replaceFirst("\\.log$", ".truncated"));
+        Path marker = Path.of(file.toString().replaceFirst("\\.log$", ".truncated"));
         try {
-            String text = SmallFiles.read(mark);
+            String text = SmallFiles.read(marker);
             if (text != null) {
-                String content = SmallFiles.unsealed(mark, text);
+                String content = SmallFiles.verifyChecksum(marker, text);
                 FieldCheck check = new FieldCheck(
-                                mark, content, "mark of a truncation is damaged", Finding.FETCH, findings)
+                                marker, content, "truncation marker is corrupt", Finding.FETCH, findings)
                         .require("version", "1", "1"::equals)
                         .require(
                                 "endOffset",
@@ -358,8 +347,8 @@ final class PartitionCheck {
                         .require("sizeBytes", "a number", size -> SmallFiles.number(size) >= 0);
                 return check.isGood() ? check.number("sizeBytes") : Long.MAX_VALUE;
             }
-        } catch (InvalidLogException damaged) {
-            find(mark, damaged.position(), "mark of a truncation is damaged: " + damaged.what(), Finding.FETCH);
+        } catch (InvalidLogException corrupt) {
+            report(marker, corrupt.position(), "truncation marker is corrupt: " + corrupt.what(), Finding.FETCH);
         }
         return Long.MAX_VALUE;
     }
@@ -367,7 +356,7 @@ final class PartitionCheck {
     private void addIndexChecks(Path file, long base, List<Consumer<LoggedBatch>> checks, List<End> ends)
             throws IOException {
         if (!stop.isClean()) {
-            // Indexes are not forced: after an unclean stop they may hold anything, and are built anew.
+            // Indexes are not fsynced, and are rebuilt after an unclean shutdown.
             return;
         }
         Path index = Path.of(file.toString().replaceFirst("\\.log$", ".index"));
@@ -376,7 +365,7 @@ final class PartitionCheck {
             checks.add(check::onBatch);
             ends.add(check::finish);
         } else {
-            find(index, 0, "the offset index of a segment is missing", "the next start builds it from the batches");
+            report(index, 0, "the offset index of a segment is missing", "the next start builds it from the batches");
         }
         Path timeIndex = Path.of(file.toString().replaceFirst("\\.log$", ".timeindex"));
         if (Files.exists(timeIndex)) {
@@ -384,7 +373,7 @@ final class PartitionCheck {
             checks.add(check::onBatch);
             ends.add(check::finish);
         } else {
-            find(timeIndex, 0, "the time index of a segment is missing", "the next start builds it from the batches");
+            report(timeIndex, 0, "the time index of a segment is missing", "the next start builds it from the batches");
         }
         Path summary = Path.of(file.toString().replaceFirst("\\.log$", ".summary"));
         if (Files.exists(summary)) {
@@ -398,29 +387,16 @@ final class PartitionCheck {
         return Long.parseLong(String.valueOf(file.getFileName()).substring(0, 20));
     }
 
-    /**
-     * Where the log begins.
-     *
-     * @return the base of its first segment
-     */
+    /** Returns the base offset of the first segment. */
     long startOffset() {
         return startOffset;
     }
 
-    /**
-     * Where the log ends.
-     *
-     * @return the offset after the last batch
-     */
     long endOffset() {
         return endOffset;
     }
 
-    /**
-     * The id in the folder.
-     *
-     * @return the topic id as it is written, null if there is none
-     */
+    /** Returns the stored topic id, or null if there is none. */
     @Nullable
     String topicId() {
         return topicId;

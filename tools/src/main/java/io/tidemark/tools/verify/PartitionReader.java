@@ -3,16 +3,12 @@ package io.tidemark.tools.verify;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Walks all batches of one partition folder, segment after segment, and checks that offsets and epochs only grow.
- * Keeps at most one file open.
- */
+/** Reads a partition's batches and checks the order of offsets and epochs. Keeps at most one file open. */
 public final class PartitionReader implements AutoCloseable {
     private static final int BASE_OFFSET_DIGITS = 20;
 
@@ -23,23 +19,12 @@ public final class PartitionReader implements AutoCloseable {
     private int lastEpoch = Integer.MIN_VALUE;
     private long tailSize;
 
-    /**
-     * Prepares the walk.
-     *
-     * @param segments {@code .log} files of one partition in the order of their base offsets
-     */
+    /** The segments must be sorted by base offset. */
     public PartitionReader(List<Path> segments) {
         this.segments = List.copyOf(segments);
     }
 
-    /**
-     * Finds the segments of a folder.
-     *
-     * @param directory a partition folder
-     * @return its {@code .log} files in the order of their base offsets, may be empty
-     * @throws NoSuchFileException if there is no such folder
-     * @throws IOException if it cannot be listed
-     */
+    /** Returns a directory's {@code .log} files, sorted by base offset. */
     public static List<Path> segmentsOf(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, "*.log")) {
@@ -53,12 +38,6 @@ public final class PartitionReader implements AutoCloseable {
         return files;
     }
 
-    /**
-     * Tells whether a file is named as a segment.
-     *
-     * @param file any path
-     * @return true for 20 digits and {@code .log}
-     */
     public static boolean isSegment(Path file) {
         String name = String.valueOf(file.getFileName());
         return name.length() == BASE_OFFSET_DIGITS + 4
@@ -67,11 +46,9 @@ public final class PartitionReader implements AutoCloseable {
     }
 
     /**
-     * Reads the next batch.
+     * Returns the next batch, or null at the end.
      *
-     * @return the batch, or null after the last one of the last segment
-     * @throws InvalidLogException if bytes are no valid batch, or offsets or epochs go back
-     * @throws IOException if a file cannot be read
+     * @throws InvalidLogException if the batch is corrupt or out of order
      */
     public @Nullable LoggedBatch next() throws IOException {
         while (true) {
@@ -92,20 +69,12 @@ public final class PartitionReader implements AutoCloseable {
         }
     }
 
-    /**
-     * The end of what was read so far.
-     *
-     * @return the offset after the last batch that was returned, 0 before the first
-     */
+    /** Returns the offset after the last batch read, initially 0. */
     public long endOffset() {
         return endOffset;
     }
 
-    /**
-     * How many bytes of the segments read to their end are no part of the log.
-     *
-     * @return preallocated or dead bytes; 0 in a folder that was closed cleanly
-     */
+    /** Returns the preallocated or stale bytes in the segments read so far; 0 after a clean shutdown. */
     public long tailSize() {
         return tailSize;
     }
@@ -122,13 +91,13 @@ public final class PartitionReader implements AutoCloseable {
         long lowest = Math.max(endOffset, baseOffset(batch.file()));
         if (batch.baseOffset() < lowest) {
             throw new InvalidLogException(
-                    "offsets go back: baseOffset=" + batch.baseOffset() + ", expected at least=" + lowest,
+                    "offsets decrease: baseOffset=" + batch.baseOffset() + ", expected at least=" + lowest,
                     batch.file(),
                     batch.position());
         }
         if (batch.leaderEpoch() < lastEpoch) {
             throw new InvalidLogException(
-                    "leader epochs go back: baseOffset=" + batch.baseOffset() + ", leaderEpoch=" + batch.leaderEpoch()
+                    "leader epochs decrease: baseOffset=" + batch.baseOffset() + ", leaderEpoch=" + batch.leaderEpoch()
                             + ", before=" + lastEpoch,
                     batch.file(),
                     batch.position());

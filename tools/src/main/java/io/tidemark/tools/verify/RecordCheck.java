@@ -4,29 +4,18 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Checks that the records of a batch are what its header says, whatever the codec. */
+/** Checks a batch's records against its header. Reports each unavailable codec once. */
 final class RecordCheck {
     private final BatchOpener opener;
     private final Consumer<Finding> findings;
     private final Set<String> missing = new HashSet<>();
 
-    /**
-     * Prepares.
-     *
-     * @param opener opens compressed batches
-     * @param findings is told once of each codec that this process does not have
-     */
     RecordCheck(BatchOpener opener, Consumer<Finding> findings) {
         this.opener = opener;
         this.findings = findings;
     }
 
-    /**
-     * Checks the records of a batch whose checksum and counts are right.
-     *
-     * @param batch the batch
-     * @throws InvalidLogException if they are not what the header says, or cannot be opened
-     */
+    /** The batch's checksum and counts must already be validated. */
     void check(LoggedBatch batch) throws InvalidLogException {
         try {
             walk(batch);
@@ -50,7 +39,7 @@ final class RecordCheck {
         }
         if (batch.recordCount() > 0 && !batch.isAppendTime() && greatest != batch.maxTimestamp()) {
             throw new InvalidLogException(
-                    "batch says another greatest timestamp than its records: baseOffset=" + batch.baseOffset()
+                    "batch maximum timestamp does not match its records: baseOffset=" + batch.baseOffset()
                             + ", maxTimestamp=" + batch.maxTimestamp() + ", actual=" + greatest,
                     batch.file(),
                     batch.position());

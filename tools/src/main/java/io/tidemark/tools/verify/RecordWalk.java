@@ -21,27 +21,20 @@ public final class RecordWalk {
     private int read;
     private int lastDelta = -1;
 
-    /**
-     * Begins before the first record.
-     *
-     * @param batch what the records belong to
-     * @param in the bytes of the records, to their end
-     */
     RecordWalk(LoggedBatch batch, ByteBuffer in) {
         this.batch = batch;
         this.in = in;
     }
 
     /**
-     * Reads the next record.
+     * Returns the next record, or null at the end.
      *
-     * @return the record, or null after the last one
-     * @throws InvalidLogException if the records are not what the header says
+     * @throws InvalidLogException if the records do not match the batch header
      */
     public @Nullable LoggedRecord next() throws InvalidLogException {
         if (read == batch.recordCount()) {
             if (in.hasRemaining()) {
-                throw damaged("bytes are left behind the last record: left=" + in.remaining());
+                throw corrupt("bytes remain after the last record: left=" + in.remaining());
             }
             return null;
         }
@@ -50,14 +43,14 @@ public final class RecordWalk {
             read++;
             return record;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw damaged("a record ends behind its batch: record=" + read);
+            throw corrupt("a record extends past its batch: record=" + read);
         }
     }
 
     private LoggedRecord readRecord() throws InvalidLogException {
         int length = readVarint();
         if (length < 0 || length > in.remaining()) {
-            throw damaged("a record ends behind its batch: record=" + read + ", length=" + length);
+            throw corrupt("a record extends past its batch: record=" + read + ", length=" + length);
         }
         int end = in.position() + length;
         in.get();
@@ -65,16 +58,16 @@ public final class RecordWalk {
         long timestamp = batch.isAppendTime() ? batch.maxTimestamp() : ownTimestamp;
         int delta = readVarint();
         if (delta <= lastDelta || delta > batch.lastOffsetDelta()) {
-            throw damaged("offsets in the batch do not grow: record=" + read + ", offsetDelta=" + delta + ", before="
-                    + lastDelta + ", lastOffsetDelta=" + batch.lastOffsetDelta());
+            throw corrupt("offsets in the batch are not increasing: record=" + read + ", offsetDelta=" + delta
+                    + ", before=" + lastDelta + ", lastOffsetDelta=" + batch.lastOffsetDelta());
         }
         lastDelta = delta;
         ByteBuffer key = readBytes();
         ByteBuffer value = readBytes();
         List<LoggedRecord.Header> headers = readHeaders();
         if (in.position() != end) {
-            throw damaged("a record has another length than it says: record=" + read + ", length=" + length
-                    + ", actual=" + (in.position() - end + length));
+            throw corrupt("record length mismatch: record=" + read + ", length=" + length + ", actual="
+                    + (in.position() - end + length));
         }
         return new LoggedRecord(batch.baseOffset() + delta, timestamp, key, value, headers);
     }
@@ -82,13 +75,13 @@ public final class RecordWalk {
     private List<LoggedRecord.Header> readHeaders() throws InvalidLogException {
         int count = readVarint();
         if (count < 0 || count > in.remaining() / 2) {
-            throw damaged("a record has an impossible number of headers: record=" + read + ", headers=" + count);
+            throw corrupt("a record has an invalid number of headers: record=" + read + ", headers=" + count);
         }
         List<LoggedRecord.Header> headers = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             ByteBuffer key = readBytes();
             if (key == null) {
-                throw damaged("a header has no key: record=" + read + ", header=" + i);
+                throw corrupt("a header has no key: record=" + read + ", header=" + i);
             }
             headers.add(
                     new LoggedRecord.Header(StandardCharsets.UTF_8.decode(key).toString(), readBytes()));
@@ -102,7 +95,7 @@ public final class RecordWalk {
             return null;
         }
         if (length > in.remaining()) {
-            throw damaged("a field ends behind its batch: record=" + read + ", length=" + length);
+            throw corrupt("a field extends past its batch: record=" + read + ", length=" + length);
         }
         ByteBuffer bytes = in.slice(in.position(), length).asReadOnlyBuffer();
         in.position(in.position() + length);
@@ -126,10 +119,10 @@ public final class RecordWalk {
                 return (raw >>> 1) ^ -(raw & 1);
             }
         }
-        throw damaged("a variable-length number does not end: record=" + read);
+        throw corrupt("a varint is too long: record=" + read);
     }
 
-    private InvalidLogException damaged(String what) {
+    private InvalidLogException corrupt(String what) {
         return new InvalidLogException(
                 what + ", baseOffset=" + batch.baseOffset() + ", recordCount=" + batch.recordCount(),
                 batch.file(),

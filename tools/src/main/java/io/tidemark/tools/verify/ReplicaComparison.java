@@ -7,39 +7,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the folders of the replicas of one partition, batch by batch and byte by byte, below an offset. Segment
- * boundaries may differ: a truncation begins a new file on one replica only.
+ * Compares a partition's replicas byte by byte, up to an offset. Segment boundaries may differ, because a truncation
+ * rolls a segment on one replica only.
  */
 public final class ReplicaComparison {
     private ReplicaComparison() {}
 
-    /**
-     * What was found.
-     *
-     * @param batches how many batches lie below the offset
-     * @param records how many records they hold
-     * @param difference the first difference, or null if all replicas are equal
-     */
+    /** The number of matching batches and records, and the first difference (null if there is none). */
     public record Result(
             long batches, long records, @Nullable String difference) {
-        /**
-         * Tells whether the replicas are equal.
-         *
-         * @return true if no difference was found
-         */
         public boolean isEqual() {
             return difference == null;
         }
     }
 
-    /**
-     * Compares the folders.
-     *
-     * @param directories the partition folders of all replicas, at least one
-     * @param toOffset the exclusive end of the comparison, such as the high watermark
-     * @return what was found; a damaged file is a difference too
-     * @throws IOException if a folder cannot be read
-     */
+    /** Compares one or more partition directories below {@code toOffset}. Corruption counts as a difference. */
     public static Result compare(List<Path> directories, long toOffset) throws IOException {
         List<PartitionReader> readers = new ArrayList<>();
         try {
@@ -54,7 +36,8 @@ public final class ReplicaComparison {
         }
     }
 
-    private static Result compare(List<Path> directories, List<PartitionReader> readers, long toOffset) throws IOException {
+    private static Result compare(List<Path> directories, List<PartitionReader> readers, long toOffset)
+            throws IOException {
         long batches = 0;
         long records = 0;
         try {
@@ -76,8 +59,8 @@ public final class ReplicaComparison {
                 records += first.recordCount();
             }
             return new Result(batches, records, null);
-        } catch (InvalidLogException damaged) {
-            return new Result(batches, records, damaged.getMessage());
+        } catch (InvalidLogException corrupt) {
+            return new Result(batches, records, corrupt.getMessage());
         }
     }
 

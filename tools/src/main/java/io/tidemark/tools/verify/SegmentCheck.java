@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the batches of one {@code .log} file for a check: unlike {@link SegmentReader} it goes on behind a batch whose
- * content is wrong, as long as the length of the batch can be believed, so that one check finds all of the damage.
+ * Reads a segment for verification. Unlike {@link SegmentReader}, it continues after a corrupt batch whose length is
+ * plausible, so that one run reports all corruption.
  */
 final class SegmentCheck implements AutoCloseable {
     private static final int WINDOW_SIZE = 1 << 18;
@@ -24,14 +24,7 @@ final class SegmentCheck implements AutoCloseable {
     private long position;
     private @Nullable String problem;
 
-    /**
-     * Opens a file.
-     *
-     * @param file the file
-     * @param limit where the live part ends at the latest
-     * @param records checks the records of each batch
-     * @throws IOException if it cannot be opened
-     */
+    /** Opens a file to read at most {@code limit} bytes. */
     SegmentCheck(Path file, long limit, RecordCheck records) throws IOException {
         this.file = file;
         this.records = records;
@@ -39,13 +32,7 @@ final class SegmentCheck implements AutoCloseable {
         this.limit = Math.min(limit, channel.size());
     }
 
-    /**
-     * Reads the next batch, good or bad.
-     *
-     * @param findings receives what is wrong with a batch that is returned nevertheless
-     * @return the batch; null at the end, and where no batch can stand: see {@link #problem()}
-     * @throws IOException if the file cannot be read
-     */
+    /** Returns the next batch, even if it is reported as corrupt; null at the end or at a {@link #problem()}. */
     @Nullable
     LoggedBatch next(Consumer<InvalidLogException> findings) throws IOException {
         long left = limit - position;
@@ -60,8 +47,8 @@ final class SegmentCheck implements AutoCloseable {
         int start = header.position();
         long size = header.getInt(start + 8) + (long) LoggedBatch.LENGTH_OVERHEAD;
         if (size < LoggedBatch.HEADER_LENGTH || size > left || header.get(start + 16) != 2) {
-            problem = "no batch where one should begin: baseOffset=" + header.getLong(start) + ", size=" + size
-                    + ", left=" + left + ", magic=" + header.get(start + 16);
+            problem = "invalid batch header: baseOffset=" + header.getLong(start) + ", size=" + size + ", left=" + left
+                    + ", magic=" + header.get(start + 16);
             return null;
         }
         byte[] bytes = new byte[(int) size];
@@ -71,37 +58,23 @@ final class SegmentCheck implements AutoCloseable {
         try {
             batch.check();
             records.check(batch);
-        } catch (InvalidLogException damaged) {
-            findings.accept(damaged);
+        } catch (InvalidLogException corrupt) {
+            findings.accept(corrupt);
         }
         return batch;
     }
 
-    /**
-     * Why {@link #next} returned null.
-     *
-     * @return what stands there instead of a batch; null at the end of the live part
-     */
+    /** Returns why {@link #next} stopped early, or null if it reached the end. */
     @Nullable
     String problem() {
         return problem;
     }
 
-    /**
-     * Where the next batch would begin.
-     *
-     * @return place in the file
-     */
     long position() {
         return position;
     }
 
-    /**
-     * Whether there are only zeros from the position on: the unused part of a preallocated file.
-     *
-     * @return false if any byte is set
-     * @throws IOException if the file cannot be read
-     */
+    /** Returns true if only zeros remain, as in a preallocated file. */
     boolean isZeroFromHere() throws IOException {
         for (long at = position; at < limit; ) {
             int count = (int) Math.min(WINDOW_SIZE, limit - at);

@@ -8,10 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the batches of one {@code .log} file in order, through the channel and a buffer of its own. Bytes of zero up
- * to the end of the file are the unused part of a preallocated file, not damage.
- */
+/** Reads the batches of a segment in order. Trailing zeros are preallocated space, not corruption. */
 public final class SegmentReader implements AutoCloseable {
     private static final int WINDOW_SIZE = 1 << 18;
 
@@ -25,12 +22,10 @@ public final class SegmentReader implements AutoCloseable {
     private long tailSize;
 
     /**
-     * Opens a file.
+     * Opens a segment.
      *
-     * @param file the file
-     * @param endOffset the base offset of the segment after it, {@link Long#MAX_VALUE} for the last: batches at and
-     *     above it were truncated away and are not returned
-     * @throws IOException if it cannot be opened
+     * @param endOffset the next segment's base offset, or {@link Long#MAX_VALUE}; batches from this offset were
+     *     truncated and are skipped
      */
     public SegmentReader(Path file, long endOffset) throws IOException {
         this.file = file;
@@ -39,13 +34,7 @@ public final class SegmentReader implements AutoCloseable {
         this.fileSize = channel.size();
     }
 
-    /**
-     * Reads the next batch and checks its checksum and counts.
-     *
-     * @return the batch, or null at the end
-     * @throws InvalidLogException if the bytes are no valid batch
-     * @throws IOException if the file cannot be read
-     */
+    /** Returns the next batch after validating its checksum and counts, or null at the end. */
     public @Nullable LoggedBatch next() throws IOException {
         if (position == fileSize) {
             return null;
@@ -79,11 +68,7 @@ public final class SegmentReader implements AutoCloseable {
         return batch;
     }
 
-    /**
-     * How many bytes behind the last batch are no part of the log. Known after {@link #next} returned null.
-     *
-     * @return zeros of a preallocated file, or what a truncation left, in bytes; 0 in a closed folder
-     */
+    /** Returns the preallocated or stale bytes after the last batch. Valid once {@link #next} has returned null. */
     public long tailSize() {
         return tailSize;
     }
@@ -122,7 +107,7 @@ public final class SegmentReader implements AutoCloseable {
             window.flip();
             if (window.limit() < count) {
                 throw new EOFException("the file became shorter while it was read: file=" + file + ", position=" + from
-                        + "; read it while no broker uses the folder");
+                        + "; read it while no broker uses the directory");
             }
         }
         int start = (int) (from - windowPosition);

@@ -9,10 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/**
- * Compares what the {@code .snapshot} files of a log say of its producers with the log's batches, which it is told in
- * order.
- */
+/** Compares a log's producer snapshots with its batches, supplied in order. */
 final class SnapshotCheck {
     private static final String ADVICE =
             "delete the file while the broker is stopped: the next start reads the producers from the batches";
@@ -27,13 +24,6 @@ final class SnapshotCheck {
 
     private final Map<Long, SnapshotReader> snapshots = new HashMap<>();
 
-    /**
-     * Reads the snapshots of a log.
-     *
-     * @param directory of the log
-     * @param findings receives what is wrong
-     * @throws IOException if one cannot be read
-     */
     SnapshotCheck(Path directory, Consumer<Finding> findings) throws IOException {
         this.findings = findings;
         for (Path file : PartitionCheck.entriesOf(directory)) {
@@ -51,72 +41,62 @@ final class SnapshotCheck {
             snapshots.put(offset, snapshot);
             for (SnapshotReader.Entry entry : snapshot.entries()) {
                 if (entry.lastOffset() >= offset) {
-                    find(file, entry.position(), "snapshot speaks of a batch behind it: " + entry.fields());
+                    report(file, entry.position(), "snapshot refers to a batch after its offset: " + entry.fields());
                 } else if (entry.lastOffset() >= 0) {
                     claims.computeIfAbsent(entry.lastOffset(), key -> new ArrayList<>())
                             .add(new Claim(file, entry));
                 }
             }
-        } catch (InvalidLogException damaged) {
-            find(file, damaged.position(), damaged.what());
+        } catch (InvalidLogException corrupt) {
+            report(file, corrupt.position(), corrupt.what());
         }
     }
 
-    private void find(Path file, long position, String what) {
+    private void report(Path file, long position, String what) {
         findings.accept(new Finding(file, position, what, ADVICE));
     }
 
-    /**
-     * Takes the next batch of the log.
-     *
-     * @param batch that was read
-     */
     void onBatch(LoggedBatch batch) {
-        List<Claim> said = claims.remove(batch.lastOffset());
-        if (said != null) {
-            for (Claim claim : said) {
+        List<Claim> matching = claims.remove(batch.lastOffset());
+        if (matching != null) {
+            for (Claim claim : matching) {
                 SnapshotReader.Entry entry = claim.entry();
                 int lastSequence = (batch.baseSequence() + batch.lastOffsetDelta()) & Integer.MAX_VALUE;
                 if (entry.producerId() != batch.producerId()
                         || entry.epoch() != batch.producerEpoch()
                         || entry.lastSequence() != lastSequence
                         || entry.offsetDelta() != batch.lastOffsetDelta()) {
-                    find(
+                    report(
                             claim.file(),
                             entry.position(),
-                            "snapshot says other than the batch: " + entry.fields() + ", batch: producerId="
+                            "snapshot does not match the batch: " + entry.fields() + ", batch: producerId="
                                     + batch.producerId() + ", producerEpoch=" + batch.producerEpoch()
                                     + ", lastSequence=" + lastSequence);
                 }
             }
         }
-        SnapshotReader behind = snapshots.get(batch.lastOffset() + 1);
+        SnapshotReader following = snapshots.get(batch.lastOffset() + 1);
         Path file = files.remove(batch.lastOffset() + 1);
-        if (behind != null && file != null && !behind.isBehind(batch)) {
-            find(file, behind.end(), "snapshot belongs to another batch than the one in front of it");
+        if (following != null && file != null && !following.follows(batch)) {
+            report(file, following.end(), "snapshot does not match the preceding batch");
         }
     }
 
-    /**
-     * Says that there are no more batches.
-     *
-     * @param startOffset where the log begins; what lay before is not there to be compared
-     * @param endOffset where it ends
-     */
+    /** Call after the last batch. Entries below {@code startOffset} cannot be checked. */
     void finish(long startOffset, long endOffset) {
         claims.values()
-                .forEach(said -> said.forEach(claim -> {
+                .forEach(matching -> matching.forEach(claim -> {
                     if (claim.entry().lastOffset() >= startOffset) {
-                        find(
+                        report(
                                 claim.file(),
                                 claim.entry().position(),
-                                "snapshot speaks of a batch that is not in the log: "
+                                "snapshot refers to a batch that is not in the log: "
                                         + claim.entry().fields());
                     }
                 }));
         files.forEach((offset, file) -> {
             if (offset > endOffset) {
-                find(file, 0, "snapshot is of an offset behind the end of the log: endOffset=" + endOffset);
+                report(file, 0, "snapshot offset is beyond the end of the log: endOffset=" + endOffset);
             }
         });
     }

@@ -1,23 +1,18 @@
 package io.tidemark.tools.verify;
 
 /**
- * How a log was left, which decides what may be in its folder.
+ * A log's state at its last shutdown, which determines the files to expect.
  *
- * @param isClean whether the last process closed it: nothing may be left over and everything derived must be there
- * @param recoveryPoint end of what is said to be on the disk, -1 if nothing is said
- * @param closedSizeBytes bytes of the segments that it was closed with, 0 if nothing is said
- * @param logStart the checkpointed log start offset, 0 if there is none
+ * @param isClean whether it was closed; if so, all derived files and no leftover files must exist
+ * @param recoveryPoint the checkpointed recovery point, or -1
+ * @param closedSizeBytes the total segment size when it was closed, or 0 if unknown
+ * @param logStart the checkpointed log start offset, or 0
  */
 record StopState(boolean isClean, long recoveryPoint, long closedSizeBytes, long logStart) {
-    /** A log of which nothing is known but its folder: as if it had been closed. */
+    /** A partition outside a data directory is treated as cleanly closed. */
     static final StopState ALONE = new StopState(true, -1, 0, 0);
 
-    /**
-     * Whether damage at an offset may be the torn end of a log that was not closed.
-     *
-     * @param offset at which no good batch stands
-     * @return false below the recovery point and in a log that was closed
-     */
+    /** Returns true if corruption at this offset may be a torn write from a crash. */
     boolean mayBeTornAt(long offset) {
         return !isClean && offset >= recoveryPoint;
     }

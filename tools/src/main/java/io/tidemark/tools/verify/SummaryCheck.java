@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the {@code .summary} of a segment with the segment's batches, which it is told in order, and with its time
+ * Compares the {@code .summary} of a segment with the segment's batches, supplied in order, and with its time
  * index. A summary is 40 bytes: version (4), size of the segment (4), position of the last batch (4), its checksum (4),
  * its last offset (8), greatest timestamp (8), CRC32C of the time index (4), CRC32C of the bytes before (4).
  */
@@ -17,7 +17,7 @@ final class SummaryCheck {
     private static final int LENGTH = 40;
     private static final int CRC = 36;
     private static final String ADVICE =
-            "delete the file while the broker is stopped: it costs a scan of the segment's headers and nothing else";
+            "delete the file while the broker is stopped: the only cost is a scan of the " + "segment's batch headers";
 
     private final Path file;
     private final Path timeIndex;
@@ -29,14 +29,6 @@ final class SummaryCheck {
     private int lastChecksum;
     private long maxTimestamp = -1;
 
-    /**
-     * Reads a summary.
-     *
-     * @param file the file
-     * @param timeIndex the time index of the segment
-     * @param findings receives what is wrong
-     * @throws IOException if it cannot be read
-     */
     SummaryCheck(Path file, Path timeIndex, Consumer<Finding> findings) throws IOException {
         this.file = file;
         this.timeIndex = timeIndex;
@@ -46,20 +38,20 @@ final class SummaryCheck {
 
     private @Nullable ByteBuffer read() throws IOException {
         if (Files.size(file) != LENGTH) {
-            find(0, "summary has another size than any: sizeBytes=" + Files.size(file) + ", expected=" + LENGTH);
+            report(0, "summary has the wrong size: sizeBytes=" + Files.size(file) + ", expected=" + LENGTH);
             return null;
         }
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         int actual = crcOf(bytes.duplicate().limit(CRC));
         if (bytes.getInt(CRC) != actual) {
-            find(
+            report(
                     CRC,
                     "summary checksum mismatch: field=crc, stored=" + hex(bytes.getInt(CRC)) + ", actual="
                             + hex(actual));
             return null;
         }
         if (bytes.getInt(0) != 1) {
-            find(0, "summary is of no known version: field=version, stored=" + bytes.getInt(0));
+            report(0, "summary has an unknown version: field=version, stored=" + bytes.getInt(0));
             return null;
         }
         return bytes;
@@ -75,15 +67,10 @@ final class SummaryCheck {
         return String.format("%08x", value);
     }
 
-    private void find(long at, String what) {
+    private void report(long at, String what) {
         findings.accept(new Finding(file, at, what, ADVICE));
     }
 
-    /**
-     * Takes the next batch of the segment.
-     *
-     * @param batch that was read
-     */
     void onBatch(LoggedBatch batch) {
         position = batch.position();
         size = position + batch.size();
@@ -92,11 +79,7 @@ final class SummaryCheck {
         maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
     }
 
-    /**
-     * Says that there are no more batches, and compares.
-     *
-     * @throws IOException if the time index cannot be read
-     */
+    /** Call after the last batch. */
     void finish() throws IOException {
         if (summary == null) {
             return;
@@ -123,6 +106,6 @@ final class SummaryCheck {
     }
 
     private void differ(int at, String field, String stored, String actual) {
-        find(at, "summary says other than the segment: field=" + field + ", stored=" + stored + ", actual=" + actual);
+        report(at, "summary does not match the segment: field=" + field + ", stored=" + stored + ", actual=" + actual);
     }
 }

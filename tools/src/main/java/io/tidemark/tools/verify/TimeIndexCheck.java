@@ -7,9 +7,8 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * Compares the time index of a segment with the segment's batches, which it is told in order. An entry is 12 bytes:
- * timestamp (8), offset minus base offset (4). It is right if no batch up to the one that holds its offset has a
- * greater timestamp, and that one has this timestamp as its greatest.
+ * Compares a segment's time index with its batches, supplied in order. An entry is a timestamp (8 bytes) and a relative
+ * offset (4). The timestamp must be the maximum of the batch at that offset, and no earlier batch may exceed it.
  */
 final class TimeIndexCheck {
     private static final int ENTRY_LENGTH = 12;
@@ -22,14 +21,6 @@ final class TimeIndexCheck {
     private int at;
     private long greatest = Long.MIN_VALUE;
 
-    /**
-     * Reads an index.
-     *
-     * @param file the file
-     * @param baseOffset of the segment
-     * @param findings receives what is wrong
-     * @throws IOException if it cannot be read
-     */
     TimeIndexCheck(Path file, long baseOffset, Consumer<Finding> findings) throws IOException {
         this.file = file;
         this.baseOffset = baseOffset;
@@ -38,11 +29,14 @@ final class TimeIndexCheck {
         isPreallocated = bytes.length < Files.size(file);
         entries = ByteBuffer.wrap(bytes, 0, bytes.length / ENTRY_LENGTH * ENTRY_LENGTH);
         if (bytes.length % ENTRY_LENGTH != 0) {
-            find(entries.limit(), "time index ends within an entry: size=" + bytes.length);
+            report(entries.limit(), "time index ends within an entry: size=" + bytes.length);
         }
         for (int i = ENTRY_LENGTH; i < entries.limit(); i += ENTRY_LENGTH) {
             if (timestamp(i) <= timestamp(i - ENTRY_LENGTH) || offset(i) < offset(i - ENTRY_LENGTH)) {
-                find(i, "time index entries do not grow: " + describe(i) + ", before: " + describe(i - ENTRY_LENGTH));
+                report(
+                        i,
+                        "time index entries are not increasing: " + describe(i) + ", before: "
+                                + describe(i - ENTRY_LENGTH));
                 entries.limit(i);
             }
         }
@@ -60,41 +54,36 @@ final class TimeIndexCheck {
         return "timestamp=" + timestamp(entry) + ", offset=" + offset(entry);
     }
 
-    private void find(long position, String what) {
+    private void report(long position, String what) {
         findings.accept(new Finding(file, position, what, Finding.REBUILD));
     }
 
-    /**
-     * Takes the next batch of the segment.
-     *
-     * @param batch that was read
-     */
     void onBatch(LoggedBatch batch) {
         greatest = Math.max(greatest, batch.maxTimestamp());
         while (at < entries.limit() && offset(at) <= batch.lastOffset()) {
             if (offset(at) < batch.baseOffset()) {
-                find(at, "no batch holds the offset of the entry: " + describe(at));
+                report(at, "no batch holds the offset of the entry: " + describe(at));
             } else if (timestamp(at) != greatest || timestamp(at) != batch.maxTimestamp()) {
-                find(
+                report(
                         at,
-                        "entry has another timestamp than the batches: " + describe(at) + ", greatest so far="
-                                + greatest + ", greatest of the batch=" + batch.maxTimestamp());
+                        "entry timestamp does not match the batches: " + describe(at) + ", greatest so far=" + greatest
+                                + ", greatest of the batch=" + batch.maxTimestamp());
             }
             at += ENTRY_LENGTH;
         }
     }
 
-    /** Says that there are no more batches. */
+    /** Call after the last batch. */
     void finish() {
         for (; at < entries.limit(); at += ENTRY_LENGTH) {
-            find(at, "entry lies behind the last batch: " + describe(at));
+            report(at, "entry points past the last batch: " + describe(at));
         }
         int last = entries.limit() - ENTRY_LENGTH;
         // Kafka adds the final entry when it trims the index.
         if (!isPreallocated && greatest >= 0 && (last < 0 || timestamp(last) < greatest)) {
-            find(
+            report(
                     entries.limit(),
-                    "the greatest timestamp has no entry: field=timestamp, last entry's="
+                    "the maximum timestamp has no entry: field=timestamp, last entry's="
                             + (last < 0 ? "none" : timestamp(last)) + ", greatest=" + greatest);
         }
     }

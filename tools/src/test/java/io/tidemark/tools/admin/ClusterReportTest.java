@@ -27,7 +27,6 @@ class ClusterReportTest {
                     new BrokerDescription(1, 11, "h1", 1001, "left", false, 1),
                     new BrokerDescription(2, 21, "h2", 1002, "", true, 1)));
 
-    // Each concern finds its partitions, and a healthy one is in none.
     @Test
     void shouldFindThePartitionsThatNeedAttention() {
         ClusterReport report = report();
@@ -84,7 +83,7 @@ class ClusterReportTest {
                                 partition(0, 1, 11, List.of(1, 2)),
                                 partition(1, -1, -1, List.of(1)),
                                 partition(2, 3, 31, List.of(3, 1)),
-                                // The process that led is gone, another life of its broker is there.
+                                // The leader's broker has restarted with a new incarnation.
                                 partition(3, 1, 10, List.of(1, 2)),
                                 new PartitionDescription(
                                         4,

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The demo's view of a cluster, against a store into which the test writes what brokers would. */
+/** Tests the watch against a store in which the test writes the brokers' metadata. */
 class ClusterWatchTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -67,7 +67,7 @@ class ClusterWatchTest {
         assertEquals(0, watch.isrShrinks());
     }
 
-    // Broker 1 dies and comes back: in sync only when its new incarnation is.
+    // Broker 1 restarts, and is in sync only once its new incarnation is in the ISR.
     @Test
     void shouldFollowAFailOver() {
         PartitionState shrunk =
@@ -83,16 +83,14 @@ class ClusterWatchTest {
         assertEquals(1, watch.isrGrows());
     }
 
-    // A member whose process is another one by now is not in sync, whatever the record says.
     @Test
     void shouldNotTakeAnOldIncarnationForInSync() {
         put(MetadataKeys.brokerId(1), registration(1, 12));
         await(() -> !watch.isFullyInSync(1));
     }
 
-    // Other topics and unreadable values do not disturb; the latter are told.
     @Test
-    void shouldTellWhatItCannotRead() {
+    void shouldReportUnreadableValues() {
         Key other = MetadataKeys.partitionState("other", new PartitionId(UUID.randomUUID(), 7));
         put(other, MetadataJson.encode(first));
         put(MetadataKeys.CONTROLLER_EPOCH, new byte[] {'x'});

@@ -13,12 +13,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The records of a run must be unlike each other and tell any change of a byte. */
+/** Generated records are unique, and any changed byte is detected. */
 class DemoInputTest {
     @TempDir
     Path directory = Path.of("");
 
-    // Lines come again, records do not.
     @Test
     void shouldNumberTheLinesAndRepeatThem() throws IOException {
         DemoInput input = DemoInput.read("run1", write("one\ntwo\n\nlast"), 0);
@@ -30,16 +29,14 @@ class DemoInputTest {
         assertEquals("run1|4|one", text(input.value(4)));
     }
 
-    // A fixed size pads short lines and cuts long ones, never the number.
     @Test
-    void shouldPadAndCutToTheSize() throws IOException {
+    void shouldPadAndTruncateToTheSize() throws IOException {
         DemoInput input = DemoInput.read("run1", write("ab\n" + "c".repeat(90)), 32);
 
         assertEquals("run1|0|ab" + ".".repeat(23), text(input.value(0)));
         assertEquals("run1|1|" + "c".repeat(25), text(input.value(1)));
     }
 
-    // A value is known only if every byte is as it was sent.
     @Test
     void shouldKnowItsOwnValuesOnly() {
         DemoInput input = new DemoInput("run1", List.of("line".getBytes(UTF_8)), 0);
@@ -60,7 +57,6 @@ class DemoInputTest {
         }
     }
 
-    // What, where, what to do.
     @Test
     void shouldRejectInputThatCannotBeSent() throws IOException {
         assertRejected(directory.resolve("none"), "cannot read the input: file=");

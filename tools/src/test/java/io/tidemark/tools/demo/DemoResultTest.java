@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** A run fails when anything is not as it must be, and says what. */
+/** Tests the demo's pass criteria and its report. */
 class DemoResultTest {
     private static final ReadLedger.Verdict CLEAN = new ReadLedger.Verdict(100, 0, 0, 0, 0, 0);
     private static final DemoResult.Replicas EQUAL = new DemoResult.Replicas(10, 100, Optional.empty());
@@ -37,7 +37,7 @@ class DemoResultTest {
                 new ReadLedger.Verdict(100, 0, 0, 0, 0, 1))) {
             assertProblem(
                     result(KillMode.NONE, 100, bad, CHANGED, new DemoResult.Replicas(1, bad.read(), Optional.empty())),
-                    "what was read is not what was acknowledged: lost=" + bad.lost());
+                    "the records read differ from those acknowledged: lost=" + bad.lost());
         }
     }
 
@@ -53,10 +53,9 @@ class DemoResultTest {
                 "the replicas differ: batches differ");
         assertProblem(
                 result(KillMode.NONE, 100, CLEAN, CHANGED, new DemoResult.Replicas(9, 99, Optional.empty())),
-                "the folders hold another number of records than was read: folders=99, read=100");
+                "the number of stored records differs from the number read: folders=99, read=100");
     }
 
-    // A kill that changed nothing proves nothing.
     @Test
     void shouldFailWhenTheKillChangedNothing() {
         DemoResult.ClusterChanges sameEpoch = new DemoResult.ClusterChanges(1, 1, 3, 3, 0);

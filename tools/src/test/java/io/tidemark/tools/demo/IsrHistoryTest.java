@@ -37,7 +37,7 @@ class IsrHistoryTest {
         assertEquals(grown, history.last());
     }
 
-    // A broker that was back before anybody saw it gone is another member all the same.
+    // A broker that restarts between two observed states counts as a different member.
     @Test
     void shouldCountAnExchangedIncarnationTwice() {
         history.onState(first, 10);
@@ -47,7 +47,7 @@ class IsrHistoryTest {
         assertEquals(1, history.grows());
     }
 
-    // A watch shows a state again after a gap: it does not count again.
+    // A watch may deliver a state again after a gap.
     @Test
     void shouldIgnoreWhatIsNotNewer() {
         PartitionState shrunk = first.withIsr(List.of(B1, B2), List.of());

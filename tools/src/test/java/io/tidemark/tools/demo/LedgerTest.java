@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Each fault that the demo looks for must be found when it is there, and only then. */
+/** The ledgers detect each kind of fault, without false positives. */
 class LedgerTest {
     private static final int RECORDS = 6;
 
@@ -31,7 +31,7 @@ class LedgerTest {
     }
 
     @Test
-    void shouldFindNothingAmissWhenAllIsRight() {
+    void shouldPassACorrectRun() {
         readAllBut(-1);
 
         ReadLedger.Verdict verdict = read.verdict();
@@ -89,7 +89,7 @@ class LedgerTest {
         assertEquals(0, read.verdict().outOfOrder());
     }
 
-    // 4 before 2 in partition 0: also not where the acknowledgements said.
+    // Record 4 precedes record 2 in partition 0, so both are also at the wrong offsets.
     @Test
     void shouldFindRecordsOutOfOrder() {
         read.onRecord(0, 0, input.value(0));

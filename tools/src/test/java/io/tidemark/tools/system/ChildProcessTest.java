@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Children: readiness, ends, and what they say when they fail. */
+/** Tests the readiness, termination and error reporting of child processes. */
 class ChildProcessTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -27,11 +27,10 @@ class ChildProcessTest {
         started.forEach(ChildProcess::kill);
     }
 
-    /** A child that says that it is ready and then waits for its parent's end. */
+    /** Prints a ready line and waits for its parent to exit. */
     public static final class Waiting {
         private Waiting() {}
 
-        /** Runs. */
         public static void main(String[] args) {
             System.out.println("ready " + args[0]);
             ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(7));
@@ -45,7 +44,6 @@ class ChildProcessTest {
     public static final class Failing {
         private Failing() {}
 
-        /** Runs. */
         public static void main(String[] args) {
             System.err.println("the port is taken");
             Runtime.getRuntime().halt(3);
@@ -53,7 +51,7 @@ class ChildProcessTest {
     }
 
     @Test
-    void shouldTellWhatFollowsTheReadyLine() {
+    void shouldReturnTheRestOfTheReadyLine() {
         ChildProcess child = start(Waiting.class, "a b");
 
         assertEquals("a b", child.awaitLine("ready ", TIMEOUT));
@@ -63,7 +61,7 @@ class ChildProcessTest {
         assertFalse(child.isAlive());
     }
 
-    // The next child of the same name appends to the same file, and is not taken for ready because of the first.
+    // A restarted child appends to a file that already contains a ready line.
     @Test
     void shouldNotReadTheLinesOfTheProcessBefore() {
         ChildProcess first = start(Waiting.class, "first");
@@ -75,16 +73,16 @@ class ChildProcessTest {
     }
 
     @Test
-    void shouldTellWhatAFailedChildSaidLast() {
+    void shouldReportAFailedChildsOutput() {
         ChildProcess child = start(Failing.class, "x");
 
         CommandFailure e = assertThrows(CommandFailure.class, () -> child.awaitLine("ready ", TIMEOUT));
-        assertTrue(text(e).startsWith("child ended before it was ready: exitCode=3; end of "), text(e));
+        assertTrue(text(e).startsWith("child exited before it was ready: exitCode=3; end of "), text(e));
         assertTrue(text(e).endsWith("  the port is taken"), text(e));
     }
 
     @Test
-    void shouldTellWhatItWaitedFor() {
+    void shouldDescribeATimeout() {
         ChildProcess child = start(Waiting.class, "x");
         child.awaitLine("ready ", TIMEOUT);
 

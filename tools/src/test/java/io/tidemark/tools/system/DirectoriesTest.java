@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Folders are made and removed whole. */
+/** Tests the creation and deletion of directory trees. */
 class DirectoriesTest {
     @TempDir
     Path root = Path.of("");
@@ -43,8 +43,8 @@ class DirectoriesTest {
         CommandFailure e = assertThrows(CommandFailure.class, () -> Directories.create(file.resolve("below")));
 
         assertEquals(
-                "cannot make the folder: folder=" + file.resolve("below")
-                        + ", cause=Not a directory; name a place where you may write",
+                "cannot create the directory: folder=" + file.resolve("below")
+                        + ", cause=Not a directory; specify a writable location",
                 e.getMessage());
     }
 }

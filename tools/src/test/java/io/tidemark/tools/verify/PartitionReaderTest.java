@@ -24,12 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The independent reader against files of Tidemark's builder, of Kafka's, and against damage. */
+/** Reads files written by Tidemark and by Kafka, and corrupt files. */
 class PartitionReaderTest {
     @TempDir
     Path directory = Path.of("");
 
-    // What Tidemark's builder wrote is read back, field by field, over two segments.
     @Test
     void shouldReadWhatTheBuilderWrote() throws IOException {
         TestSegment.at(0).batch(0, "a", "b").batch(1, "c").write(directory, 0);
@@ -52,7 +51,6 @@ class PartitionReaderTest {
                 records);
     }
 
-    // Kafka's own writer is the other side of the format: headers, timestamps, null keys.
     @Test
     void shouldReadWhatKafkaWrote() throws IOException {
         SimpleRecord plain = new SimpleRecord(5, null, utf8("first"));
@@ -74,7 +72,6 @@ class PartitionReaderTest {
         }
     }
 
-    // Compressed batches of Kafka are opened; one whose compressed bytes are damaged is refused with a clear text.
     @Test
     void shouldOpenCompressedBatches() throws IOException {
         byte[] gzip = bytesOf(MemoryRecords.withRecords(
@@ -90,13 +87,12 @@ class PartitionReaderTest {
         }
 
         gzip[61] ^= 0x55;
-        LoggedBatch damaged = new LoggedBatch(directory, 0, gzip);
+        LoggedBatch corrupt = new LoggedBatch(directory, 0, gzip);
         InvalidLogException e =
-                assertThrows(InvalidLogException.class, () -> damaged.records(PartitionReaderTest::open));
-        assertTrue(text(e).startsWith("the records cannot be opened: "), text(e));
+                assertThrows(InvalidLogException.class, () -> corrupt.records(PartitionReaderTest::open));
+        assertTrue(text(e).startsWith("cannot decode the records: "), text(e));
     }
 
-    // A crashed broker leaves the zeros of the preallocated file: no damage.
     @Test
     void shouldEndAtTheZerosOfAPreallocatedFile() throws IOException {
         TestSegment.at(0).batch(0, "a").zeros(700_000).write(directory, 0);
@@ -108,9 +104,9 @@ class PartitionReaderTest {
         }
     }
 
-    // A truncation starts a new file; what the old file holds from there on is dead.
+    // A truncation rolls a new segment, and leaves stale data in the old one.
     @Test
-    void shouldNotReturnWhatLiesBehindTheNextSegment() throws IOException {
+    void shouldSkipTruncatedBatches() throws IOException {
         TestSegment.at(0).batch(0, "a", "b").batch(0, "dead").write(directory, 0);
         TestSegment.at(2).batch(1, "alive").write(directory, 2);
 
@@ -124,7 +120,7 @@ class PartitionReaderTest {
         assertEquals(List.of("0@0 1000 k0=a", "1@0 1001 k1=b", "2@1 1000 k0=alive"), records);
     }
 
-    // Every single flipped bit of a batch behind its length and epoch is found by the checksum.
+    // The checksum detects any flipped bit after the length and epoch.
     @Test
     void shouldFindEveryFlippedBit() throws IOException {
         byte[] good = TestSegment.at(0).batch(0, "value").toBytes();
@@ -141,7 +137,6 @@ class PartitionReaderTest {
         }
     }
 
-    // The text says what, where, and both values.
     @Test
     void shouldSayWhereTheChecksumIsWrong() throws IOException {
         byte[] first = TestSegment.at(0).batch(0, "value").toBytes();
@@ -160,7 +155,6 @@ class PartitionReaderTest {
         }
     }
 
-    // Each way of a batch not fitting into its file has its text.
     @Test
     void shouldRejectBatchesThatDoNotFit() throws IOException {
         byte[] good = TestSegment.at(0).batch(0, "value").toBytes();
@@ -173,14 +167,13 @@ class PartitionReaderTest {
         assertCorruption(withInt(good, 8, 10), "a batch does not fit into its file: baseOffset=0, size=22");
     }
 
-    // Offsets and epochs only grow, within a file and from file to file.
     @Test
     void shouldRejectOffsetsAndEpochsThatGoBack() throws IOException {
         TestSegment.at(5).batch(1, "a").skipTo(5).batch(1, "b").write(directory, 0);
-        assertCorruption("offsets go back: baseOffset=5, expected at least=6");
+        assertCorruption("offsets decrease: baseOffset=5, expected at least=6");
 
         TestSegment.at(0).batch(2, "a").batch(1, "b").write(directory, 0);
-        assertCorruption("leader epochs go back: baseOffset=1, leaderEpoch=1, before=2");
+        assertCorruption("leader epochs decrease: baseOffset=1, leaderEpoch=1, before=2");
 
         TestSegment.at(0).batch(1, "a").skipTo(9).batch(1, "gaps are allowed").write(directory, 0);
         try (PartitionReader reader = reader()) {
@@ -240,8 +233,8 @@ class PartitionReaderTest {
             return ByteBuffer.wrap(new RecordBatch()
                     .wrap(new UnsafeBuffer(batch), 0, batch.length)
                     .recordBytes());
-        } catch (InvalidBatchException damaged) {
-            throw new IllegalArgumentException(damaged.getMessage(), damaged);
+        } catch (InvalidBatchException corrupt) {
+            throw new IllegalArgumentException(corrupt.getMessage(), corrupt);
         }
     }
 

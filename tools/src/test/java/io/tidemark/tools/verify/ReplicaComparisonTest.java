@@ -16,7 +16,6 @@ class ReplicaComparisonTest {
     @TempDir
     Path root = Path.of("");
 
-    // Replica 2 rolled elsewhere than replica 1: still the same log.
     @Test
     void shouldFindReplicasEqualThatRolledElsewhere() throws IOException {
         TestSegment.at(0).batch(0, "a").batch(0, "b", "c").write(root.resolve("1"), 0);
@@ -30,7 +29,6 @@ class ReplicaComparisonTest {
         assertEquals(3, result.records());
     }
 
-    // Above the high watermark replicas may differ.
     @Test
     void shouldNotLookAboveTheHighWatermark() throws IOException {
         TestSegment.at(0).batch(0, "a").batch(0, "only here").write(root.resolve("1"), 0);
@@ -39,7 +37,6 @@ class ReplicaComparisonTest {
         assertTrue(compare(1).isEqual());
     }
 
-    // One byte of a value.
     @Test
     void shouldSeeADifferentValue() throws IOException {
         TestSegment.at(0).batch(0, "a").batch(0, "b").write(root.resolve("1"), 0);
@@ -48,7 +45,7 @@ class ReplicaComparisonTest {
         assertDifference(compare(2), "batches differ: file=");
     }
 
-    // The epoch stands outside the checksum, so that only a comparison sees it.
+    // The checksum does not cover the epoch, so only a comparison detects this.
     @Test
     void shouldSeeADifferentEpoch() throws IOException {
         TestSegment.at(0).batch(0, "a").write(root.resolve("1"), 0);
@@ -57,7 +54,6 @@ class ReplicaComparisonTest {
         assertDifference(compare(1), "batches differ: file=");
     }
 
-    // The same records in other batches are not what the leader sent.
     @Test
     void shouldSeeOtherBatchBoundaries() throws IOException {
         TestSegment.at(0).batch(0, "a", "b").write(root.resolve("1"), 0);
@@ -66,7 +62,6 @@ class ReplicaComparisonTest {
         assertDifference(compare(2), "batches differ: file=");
     }
 
-    // A replica that lost its end; and one that is empty.
     @Test
     void shouldSeeAReplicaThatEndsEarly() throws IOException {
         TestSegment.at(0).batch(0, "a").batch(0, "b").write(root.resolve("1"), 0);
@@ -77,9 +72,8 @@ class ReplicaComparisonTest {
         assertDifference(compare(2), "a replica ends below the high watermark: folder=");
     }
 
-    // Damage is a difference with its own text.
     @Test
-    void shouldReportDamage() throws IOException {
+    void shouldReportCorruption() throws IOException {
         TestSegment.at(0).batch(0, "a").write(root.resolve("1"), 0);
         byte[] bad = TestSegment.at(0).batch(0, "a").toBytes();
         bad[bad.length - 1] ^= 1;

@@ -5,10 +5,10 @@ import io.tidemark.tools.system.Terminal;
 import java.util.Locale;
 
 /**
- * Tells on the error stream how the run goes. A progress line is rewritten on a terminal; elsewhere one line is
- * written for each tenth. Any thread.
+ * Prints progress to standard error. On a terminal the progress line is redrawn; otherwise a line is printed every 10
+ * percent. Thread-safe.
  */
-final class Narrator {
+final class ProgressPrinter {
     private static final int LABEL_WIDTH = 12;
     private static final long REWRITE_INTERVAL_NS = 100_000_000;
 
@@ -18,24 +18,12 @@ final class Narrator {
     private long lastRewriteNs;
     private int lastTenth = -1;
 
-    /**
-     * Prepares.
-     *
-     * @param terminal where to write
-     */
-    Narrator(Terminal terminal) {
+    ProgressPrinter(Terminal terminal) {
         this.terminal = terminal;
         this.lastRewriteNs = Machine.nanoTime() - REWRITE_INTERVAL_NS;
     }
 
-    /**
-     * Tells one step.
-     *
-     * @param label a word
-     * @param format what follows, as of {@link String#format}
-     * @param args its arguments
-     */
-    synchronized void tell(String label, String format, Object... args) {
+    synchronized void step(String label, String format, Object... args) {
         if (isSilent) {
             return;
         }
@@ -44,19 +32,11 @@ final class Narrator {
                 .printf(Locale.ROOT, "%-" + LABEL_WIDTH + "s %s%n", label, String.format(Locale.ROOT, format, args));
     }
 
-    /**
-     * Tells how far a count has come.
-     *
-     * @param label a word
-     * @param done how many
-     * @param total of how many
-     * @param note what else to say
-     */
-    synchronized void progress(String label, long done, long total, String note) {
+    synchronized void progress(String label, long done, long total, String detail) {
         if (isSilent) {
             return;
         }
-        String text = String.format(Locale.ROOT, "%-" + LABEL_WIDTH + "s %,d of %,d %s", label, done, total, note);
+        String text = String.format(Locale.ROOT, "%-" + LABEL_WIDTH + "s %,d of %,d %s", label, done, total, detail);
         if (terminal.isInteractive()) {
             long nowNs = Machine.nanoTime();
             if (nowNs - lastRewriteNs >= REWRITE_INTERVAL_NS || done == total) {
@@ -73,8 +53,8 @@ final class Narrator {
         }
     }
 
-    /** Says no more: the process is ending, and what still fails is of no interest. */
-    synchronized void fallSilent() {
+    /** Suppresses further output, because failures during shutdown are expected. */
+    synchronized void mute() {
         endLine();
         isSilent = true;
     }
