@@ -1,4 +1,4 @@
-/** One interface over coordination services, and the back end inside the process. */
+/** A common API for coordination services, and an in-process back end. */
 module io.tidemark.coordination {
     requires org.slf4j;
     requires static transitive org.jspecify;

@@ -1,26 +1,18 @@
 package io.tidemark.coordination;
 
 /**
- * The service refused the credentials, or the permission for a key. Nothing was applied; trying again does not help.
+ * Thrown when the service rejects the credentials or denies access to a key. Nothing was applied, and a retry will not
+ * help.
  */
 public class AccessDeniedException extends CoordinationException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what failed, where, and what to do
-     */
+    /** Creates an exception with the given message. */
     public AccessDeniedException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what failed, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with the given message and cause. */
     public AccessDeniedException(String message, Throwable cause) {
         super(message, cause);
     }

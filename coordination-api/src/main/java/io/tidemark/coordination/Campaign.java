@@ -9,44 +9,36 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One candidate's way to leadership: tries, waits for a key to vanish, tries again. All fields are owned by {@link
- * #events}, which runs one event at a time on whatever thread brings it; nothing here blocks.
+ * One candidate's election loop: attempt to lead, wait for the blocking key to be deleted, retry. All fields are
+ * confined to {@link #events}, which runs one event at a time on the posting thread. Never blocks.
  */
 abstract class Campaign {
-    /** Conflicts in a row that are tried again without a pause; each means that somebody else has written. */
+    /** Consecutive conflicts that are retried without backoff. Each means that another client made progress. */
     private static final int CONFLICTS_WITHOUT_PAUSE_MAX = 10;
 
-    private final Ballot ballot;
+    private final Candidacy candidacy;
     private final SerialExecutor events = new SerialExecutor(Runnable::run);
     private final ElectedFuture elected = new ElectedFuture();
     private boolean trying;
-    private boolean retreating;
+    private boolean cleaningUp;
     private boolean ended;
     private boolean withdrawn;
     private int conflicts;
     private @Nullable Key awaitedKey;
     private @Nullable Watch watch;
 
-    /** What a try led to. */
+    /** The result of one attempt. */
     sealed interface Outcome {
-        /**
-         * The candidate leads.
-         *
-         * @param prize what it holds
-         */
-        record Won(HeldLeadership.Prize prize) implements Outcome {}
+        /** The candidate was elected. */
+        record Won(HeldLeadership.Grant grant) implements Outcome {}
 
-        /**
-         * Somebody else is before the candidate.
-         *
-         * @param key the key that must vanish before the next try
-         */
+        /** Another candidate is ahead; its key must be deleted before the next attempt. */
         record Behind(Key key) implements Outcome {}
 
-        /** Something changed meanwhile: look again. */
+        /** The state changed concurrently and must be read again. */
         record Again() implements Outcome {}
 
-        /** The withdrawn candidate has left nothing behind. */
+        /** The withdrawn candidate has no keys left. */
         record Gone() implements Outcome {}
     }
 
@@ -62,50 +54,27 @@ abstract class Campaign {
         }
     }
 
-    /**
-     * Makes a campaign.
-     *
-     * @param ballot what the candidate stands with
-     */
-    Campaign(Ballot ballot) {
-        this.ballot = ballot;
+    Campaign(Candidacy candidacy) {
+        this.candidacy = candidacy;
     }
 
-    /**
-     * What the candidate stands with.
-     *
-     * @return the ballot
-     */
-    final Ballot ballot() {
-        return ballot;
+    final Candidacy candidacy() {
+        return candidacy;
     }
 
-    /**
-     * Begins.
-     *
-     * @return the result
-     */
     final CompletionStage<Leadership> start() {
         post(this::attempt);
-        ballot.session().terminated().thenAccept(state -> post(this::sessionEnded));
+        candidacy.session().terminated().thenAccept(state -> post(this::sessionEnded));
         return elected;
     }
 
-    /**
-     * Tries once to lead.
-     *
-     * @return what it led to; fails with what a call failed with
-     */
+    /** Makes one attempt to become the leader. */
     abstract CompletionStage<Outcome> contend();
 
-    /**
-     * Takes back what the candidate has put into the store, one step.
-     *
-     * @return {@link Outcome.Gone} when nothing is left, another outcome if not; fails with what a call failed with
-     */
-    abstract CompletionStage<Outcome> retreat();
+    /** Runs one step of removing the candidate's keys. The outcome is {@link Outcome.Gone} when none is left. */
+    abstract CompletionStage<Outcome> cleanUp();
 
-    /** Called once when a leadership that this campaign won is over while its session lives. */
+    /** Called once if the leadership won by this campaign ends while its session is still alive. */
     abstract void leadershipOver();
 
     /** Queues an event. One that throws ends the campaign, which would otherwise wait forever for its next event. */
@@ -114,7 +83,7 @@ abstract class Campaign {
             try {
                 event.run();
             } catch (Throwable thrown) {
-                BackgroundFailures.report("the election for " + ballot.key(), thrown);
+                BackgroundFailures.report("the election for " + candidacy.key(), thrown);
                 BackgroundFailures.run("ending a campaign", this::end);
                 elected.completeExceptionally(thrown);
             }
@@ -126,10 +95,10 @@ abstract class Campaign {
             return;
         }
         trying = true;
-        retreating = withdrawn;
+        cleaningUp = withdrawn;
         CompletionStage<Outcome> next;
         try {
-            next = retreating ? retreat() : contend();
+            next = cleaningUp ? cleanUp() : contend();
         } catch (RuntimeException rejected) {
             next = CompletableFuture.failedFuture(rejected);
         }
@@ -140,12 +109,12 @@ abstract class Campaign {
         trying = false;
         if (ended) {
             if (outcome instanceof Outcome.Won won) {
-                lead(won.prize());
+                lead(won.grant());
             }
         } else if (failure != null) {
             failed(failure);
         } else if (outcome instanceof Outcome.Won won) {
-            lead(won.prize());
+            lead(won.grant());
         } else if (outcome instanceof Outcome.Behind behind) {
             conflicts = 0;
             await(behind.key());
@@ -169,7 +138,7 @@ abstract class Campaign {
     private void failed(Throwable failure) {
         Throwable cause = unwrap(failure);
         boolean transientFailure = cause instanceof ConnectionLostException || cause instanceof OutcomeUnknownException;
-        if (transientFailure && !ballot.session().state().isFinal()) {
+        if (transientFailure && !candidacy.session().state().isFinal()) {
             attemptAfterPause();
         } else {
             end();
@@ -178,15 +147,15 @@ abstract class Campaign {
     }
 
     private void attemptAfterPause() {
-        ballot.retryExecutor().execute(() -> post(this::attempt));
+        candidacy.retryExecutor().execute(() -> post(this::attempt));
     }
 
-    private void lead(HeldLeadership.Prize prize) {
+    private void lead(HeldLeadership.Grant grant) {
         end();
-        HeldLeadership leadership = new HeldLeadership(ballot, prize);
+        HeldLeadership leadership = new HeldLeadership(candidacy, grant);
         leadership.begin();
         leadership.lost().thenRun(() -> {
-            if (!ballot.session().state().isFinal()) {
+            if (!candidacy.session().state().isFinal()) {
                 BackgroundFailures.run("cleaning up after a leadership", this::leadershipOver);
             }
         });
@@ -196,16 +165,16 @@ abstract class Campaign {
     }
 
     private void await(Key key) {
-        if (withdrawn && !retreating) {
+        if (withdrawn && !cleaningUp) {
             attempt();
         } else if (!key.equals(awaitedKey)) {
             closeWatch();
             awaitedKey = key;
-            watch = ballot.coordination().watch(key, new Vanishing(key));
+            watch = candidacy.coordination().watch(key, new DeletionListener(key));
         }
     }
 
-    private void vanished(Key key) {
+    private void onDeleted(Key key) {
         if (key.equals(awaitedKey)) {
             closeWatch();
             attempt();
@@ -222,7 +191,7 @@ abstract class Campaign {
         if (!ended) {
             end();
             elected.completeExceptionally(new SessionExpiredException(
-                    "the candidate's session has ended: session=" + ballot.session() + ", key=" + ballot.key()));
+                    "the candidate's session has ended: session=" + candidacy.session() + ", key=" + candidacy.key()));
         }
     }
 
@@ -240,29 +209,22 @@ abstract class Campaign {
         }
     }
 
-    /**
-     * The failure below the wrappings of stages.
-     *
-     * @param failure as a stage gives it
-     * @return the cause
-     */
     static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    /** Notices that a key is gone. */
-    private final class Vanishing implements WatchListener {
+    private final class DeletionListener implements WatchListener {
         private final Key key;
 
-        Vanishing(Key key) {
+        DeletionListener(Key key) {
             this.key = key;
         }
 
         @Override
         public void onSnapshot(Listing state) {
             if (state.find(key).isEmpty()) {
-                post(() -> vanished(key));
+                post(() -> onDeleted(key));
             }
         }
 
@@ -271,7 +233,7 @@ abstract class Campaign {
             if (changes.stream()
                     .anyMatch(change ->
                             change instanceof Change.Deleted && change.key().equals(key))) {
-                post(() -> vanished(key));
+                post(() -> onDeleted(key));
             }
         }
     }

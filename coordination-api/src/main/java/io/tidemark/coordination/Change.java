@@ -1,25 +1,17 @@
 package io.tidemark.coordination;
 
-/** A difference that a {@link Watch} delivers. */
+/** A change to one key, delivered by a {@link Watch}. */
 public sealed interface Change {
-    /**
-     * The key that changed.
-     *
-     * @return the key
-     */
+    /** Returns the key that changed. */
     Key key();
 
-    /**
-     * The revision of the change; per key, these never fall.
-     *
-     * @return the revision
-     */
+    /** Returns the revision of the change. Revisions never decrease for a given key. */
     long revision();
 
     /**
-     * A key was created or updated; this is the latest state known, values between may have been skipped.
+     * A key was created or updated. Intermediate values may have been skipped.
      *
-     * @param entry the state
+     * @param entry the latest known state
      */
     record Put(Entry entry) implements Change {
         @Override
@@ -34,10 +26,10 @@ public sealed interface Change {
     }
 
     /**
-     * A key is gone.
+     * A key was deleted.
      *
      * @param key the key
-     * @param revision a revision at which it was gone, higher than that of each state delivered before
+     * @param revision a revision at which the key was absent, higher than that of any state delivered earlier
      */
     record Deleted(Key key, long revision) implements Change {}
 }

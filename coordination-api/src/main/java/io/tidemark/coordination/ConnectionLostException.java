@@ -1,24 +1,15 @@
 package io.tidemark.coordination;
 
-/** The service was not reached: a write was surely not sent, a read has no answer. May be tried again. */
+/** Thrown when the service is unreachable: a write was definitely not sent, or a read got no reply. Safe to retry. */
 public class ConnectionLostException extends CoordinationException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what failed, where, and what to do
-     */
+    /** Creates an exception with the given message. */
     public ConnectionLostException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what failed, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with the given message and cause. */
     public ConnectionLostException(String message, Throwable cause) {
         super(message, cause);
     }

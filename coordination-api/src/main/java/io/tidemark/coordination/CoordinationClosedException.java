@@ -1,24 +1,15 @@
 package io.tidemark.coordination;
 
-/** The {@link Coordination} was closed, or its watch or session. Nothing of the call was sent. */
+/** Thrown when the {@link Coordination}, watch or session is closed. The call had no effect. */
 public class CoordinationClosedException extends CoordinationException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what failed, where, and what to do
-     */
+    /** Creates an exception with the given message. */
     public CoordinationClosedException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what failed, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with the given message and cause. */
     public CoordinationClosedException(String message, Throwable cause) {
         super(message, cause);
     }

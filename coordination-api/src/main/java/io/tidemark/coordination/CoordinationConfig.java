@@ -13,17 +13,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a client uses its coordination service, whichever it is. Immutable.
+ * Client settings common to all coordination back ends. Immutable.
  *
- * @param callbackExecutor where stages and listeners run; belongs to the caller and is not closed. Empty: one daemon
- *     thread, which the client starts and ends
- * @param operationTimeout the deadline of each call, from 1 ms to 1 hour; 10 s unless set
- * @param connectTimeout how long one attempt to reach the service may take, from 1 ms to 1 hour; 5 s unless set
- * @param nanoClock a monotonic clock in nanoseconds, by which the client judges its sessions
- * @param clientName names the threads of the client; 1 to 64 characters
- * @param callbackErrorHandler is told what a listener threw; writes a warning to the log unless set
- * @param credentials who the client is; empty if the service does not ask
- * @param tls how connections are encrypted; empty for plain ones
+ * @param callbackExecutor runs dependent stages and listeners; owned by the caller. If empty, the client starts and
+ *     stops one daemon thread
+ * @param operationTimeout the timeout of each call, from 1 ms to 1 hour; default: 10 s
+ * @param connectTimeout the timeout of one connection attempt, from 1 ms to 1 hour; default: 5 s
+ * @param nanoClock the monotonic clock for session deadlines, in nanoseconds
+ * @param clientName the prefix of the client's thread names; 1 to 64 characters
+ * @param callbackErrorHandler receives exceptions thrown by listeners; default: logs a warning
+ * @param credentials the client's credentials; empty for no authentication
+ * @param tls the TLS settings; empty for plaintext
  */
 public record CoordinationConfig(
         Optional<Executor> callbackExecutor,
@@ -40,16 +40,8 @@ public record CoordinationConfig(
     private static final int CLIENT_NAME_LENGTH_MAX = 64;
 
     /**
-     * Checks the values.
+     * Validates the settings.
      *
-     * @param callbackExecutor where stages and listeners run
-     * @param operationTimeout the deadline of each call
-     * @param connectTimeout how long one attempt to reach the service may take
-     * @param nanoClock a monotonic clock in nanoseconds
-     * @param clientName names the threads of the client
-     * @param callbackErrorHandler is told what a listener threw
-     * @param credentials who the client is
-     * @param tls how connections are encrypted
      * @throws IllegalArgumentException if values are out of range; the message lists all of them
      */
     public CoordinationConfig {
@@ -72,29 +64,21 @@ public record CoordinationConfig(
 
     private static void checkTimeout(String name, Duration value, List<String> problems) {
         if (value.compareTo(TIMEOUT_MIN) < 0 || value.compareTo(TIMEOUT_MAX) > 0) {
-            problems.add(name + " must lie between " + TIMEOUT_MIN + " and " + TIMEOUT_MAX + ": " + name + "=" + value);
+            problems.add(name + " must be between " + TIMEOUT_MIN + " and " + TIMEOUT_MAX + ": " + name + "=" + value);
         }
     }
 
-    /**
-     * Begins a configuration.
-     *
-     * @return a builder with the defaults
-     */
+    /** Returns a builder initialized with the defaults. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /**
-     * The defaults.
-     *
-     * @return a configuration in which nothing was set
-     */
+    /** Returns the default configuration. */
     public static CoordinationConfig defaults() {
         return builder().build();
     }
 
-    /** Collects the values. Not thread-safe. */
+    /** A builder of {@link CoordinationConfig}. Not thread-safe. */
     public static final class Builder {
         private Optional<Executor> callbackExecutor = Optional.empty();
         private Duration operationTimeout = Duration.ofSeconds(10);
@@ -102,102 +86,62 @@ public record CoordinationConfig(
         private LongSupplier nanoClock = SystemSeam.nanoClock();
         private String clientName = "coordination";
         private Consumer<Throwable> callbackErrorHandler =
-                thrown -> LOG.warn("a coordination listener threw; it goes on with the next event", thrown);
+                thrown -> LOG.warn("Coordination listener threw an exception; continuing with the next event", thrown);
         private Optional<Credentials> credentials = Optional.empty();
         private Optional<TlsConfig> tls = Optional.empty();
 
         private Builder() {}
 
-        /**
-         * Sets where stages and listeners run.
-         *
-         * @param value an executor that the caller closes after the client
-         * @return this
-         */
+        /** Sets the executor for dependent stages and listeners. The caller shuts it down after closing the client. */
         public Builder callbackExecutor(Executor value) {
             callbackExecutor = Optional.of(value);
             return this;
         }
 
-        /**
-         * Sets the deadline of each call.
-         *
-         * @param value from 1 ms to 1 hour
-         * @return this
-         */
+        /** Sets the timeout of each call, from 1 ms to 1 hour. */
         public Builder operationTimeout(Duration value) {
             operationTimeout = value;
             return this;
         }
 
-        /**
-         * Sets how long one attempt to reach the service may take.
-         *
-         * @param value from 1 ms to 1 hour
-         * @return this
-         */
+        /** Sets the timeout of one connection attempt, from 1 ms to 1 hour. */
         public Builder connectTimeout(Duration value) {
             connectTimeout = value;
             return this;
         }
 
-        /**
-         * Sets the monotonic clock.
-         *
-         * @param value gives nanoseconds from an arbitrary origin
-         * @return this
-         */
+        /** Sets the monotonic clock, in nanoseconds from an arbitrary origin. */
         public Builder nanoClock(LongSupplier value) {
             nanoClock = value;
             return this;
         }
 
-        /**
-         * Sets the name of the client.
-         *
-         * @param value begins the names of its threads
-         * @return this
-         */
+        /** Sets the client name, which prefixes its thread names. */
         public Builder clientName(String value) {
             clientName = value;
             return this;
         }
 
-        /**
-         * Sets who is told what a listener threw.
-         *
-         * @param value the receiver; must not throw
-         * @return this
-         */
+        /** Sets the handler for exceptions thrown by listeners. It must not throw. */
         public Builder callbackErrorHandler(Consumer<Throwable> value) {
             callbackErrorHandler = value;
             return this;
         }
 
-        /**
-         * Sets who the client is. Never part of the URI, which ends up in logs.
-         *
-         * @param value user and password
-         * @return this
-         */
+        /** Sets the credentials. They are never part of the URI, which appears in logs. */
         public Builder credentials(Credentials value) {
             credentials = Optional.of(value);
             return this;
         }
 
-        /**
-         * Has connections encrypted.
-         *
-         * @param value the certificates
-         * @return this
-         */
+        /** Enables TLS with the given settings. */
         public Builder tls(TlsConfig value) {
             tls = Optional.of(value);
             return this;
         }
 
         /**
-         * Checks the values and makes the configuration.
+         * Validates the settings and builds the configuration.
          *
          * @return the configuration
          * @throws IllegalArgumentException if values are out of range; the message lists all of them

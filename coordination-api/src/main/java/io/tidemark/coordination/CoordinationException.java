@@ -1,24 +1,15 @@
 package io.tidemark.coordination;
 
-/** A call on a coordination service failed. The subclass tells what is known about its effect. */
+/** Thrown when a call to a coordination service fails. The subclass indicates whether it may have taken effect. */
 public class CoordinationException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what failed, where, and what to do
-     */
+    /** Creates an exception with the given message. */
     public CoordinationException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what failed, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with the given message and cause. */
     public CoordinationException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -2,25 +2,23 @@ package io.tidemark.coordination;
 
 import java.net.URI;
 
-/** A back end, found by {@link java.util.ServiceLoader}. Has a public constructor without parameters and no state. */
+/**
+ * A back end factory, discovered by {@link java.util.ServiceLoader}. Must be stateless and have a public no-argument
+ * constructor.
+ */
 public interface CoordinationProvider {
-    /**
-     * The scheme of the URIs which this back end opens.
-     *
-     * @return such as {@code zk}, {@code etcd} or {@code local}; in lower case
-     */
+    /** Returns the lower-case URI scheme of this back end, such as {@code zk}, {@code etcd} or {@code local}. */
     String scheme();
 
     /**
-     * Opens a client. Dials nobody, and leaves no thread behind when it fails; the connection is made in the background
-     * or by the first call. Only a back end that keeps its data in this process reads its folder here.
+     * Opens a client, which connects in the background or on the first call. Leaks no thread on failure. Only an
+     * in-process back end does I/O here, to read its directory.
      *
-     * @param uri where the service is; its scheme is {@link #scheme}
-     * @param config how to use it
-     * @return the client, to be closed by the caller
-     * @throws IllegalArgumentException if the URI is not understood, or the configuration asks for what this back end
-     *     does not have
-     * @throws CoordinationException if a folder of this process cannot be opened
+     * @param uri the service address, with the scheme {@link #scheme}
+     * @param config the client settings
+     * @return the client, which the caller must close
+     * @throws IllegalArgumentException if the URI is invalid or a setting is unsupported by this back end
+     * @throws CoordinationException if the directory of an in-process back end cannot be opened
      */
     Coordination open(URI uri, CoordinationConfig config);
 }

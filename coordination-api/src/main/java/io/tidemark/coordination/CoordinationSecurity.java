@@ -10,11 +10,10 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Who a client is at its coordination service, and how it encrypts: what a program hands on to the clients that it
- * opens. Immutable; shows no secret in {@link #toString}.
+ * Credentials and TLS settings for a coordination service. Immutable; {@link #toString} reveals no secrets.
  *
- * @param credentials who the client is; empty if the service does not ask
- * @param tls how connections are encrypted; empty for plain ones
+ * @param credentials the client's credentials; empty for no authentication
+ * @param tls the TLS settings; empty for plaintext
  */
 public record CoordinationSecurity(Optional<Credentials> credentials, Optional<TlsConfig> tls) {
     private static final String CREDENTIALS_FILE = "credentials.file";
@@ -25,61 +24,44 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
     private static final String KEY_PASSWORD_FILE = "tls.key.password.file";
     private static final String VERIFY_HOSTNAME = "tls.verify.hostname";
 
-    /** The names of all settings that {@link #from} takes, in order. */
+    /** The names of the settings that {@link #from} accepts. */
     public static final List<String> SETTINGS = List.of(
             CREDENTIALS_FILE, TLS, TRUST_FILE, TRUST_PASSWORD_FILE, KEY_FILE, KEY_PASSWORD_FILE, VERIFY_HOSTNAME);
 
-    /**
-     * Checks the values.
-     *
-     * @param credentials who the client is
-     * @param tls how connections are encrypted
-     */
+    /** Checks that neither component is null. */
     public CoordinationSecurity {
         Objects.requireNonNull(credentials, "credentials");
         Objects.requireNonNull(tls, "tls");
     }
 
-    /**
-     * No credentials and plain connections.
-     *
-     * @return the configuration
-     */
+    /** Returns settings with no credentials and no TLS. */
     public static CoordinationSecurity none() {
         return new CoordinationSecurity(Optional.empty(), Optional.empty());
     }
 
-    /**
-     * The same with credentials.
-     *
-     * @param value who the client is
-     * @return the configuration
-     */
+    /** Returns a copy with the given credentials. */
     public CoordinationSecurity with(Credentials value) {
         return new CoordinationSecurity(Optional.of(value), tls);
     }
 
-    /**
-     * The same with encryption.
-     *
-     * @param value the certificates
-     * @return the configuration
-     */
+    /** Returns a copy with the given TLS settings. */
     public CoordinationSecurity with(TlsConfig value) {
         return new CoordinationSecurity(credentials, Optional.of(value));
     }
 
     /**
-     * Reads settings as they stand in a file of properties or on a command line. {@code credentials.file}: a file of
-     * {@link Credentials#file}. {@code tls}: true or false; true if any of the others is there. {@code tls.trust.file}:
-     * the certificates of those who may vouch for the service, else those that the JDK trusts. {@code tls.key.file}:
-     * the client's own key and certificate. {@code tls.trust.password.file} and {@code tls.key.password.file}: files
-     * with the passwords of the two. {@code tls.verify.hostname}: true or false, true unless set.
+     * Parses settings from a properties file or command line.
+     * <ul>
+     * <li>{@code credentials.file}: a file in the format of {@link Credentials#file}.
+     * <li>{@code tls}: true or false; default: true if any {@code tls.*} setting is present.
+     * <li>{@code tls.trust.file}: the trusted certificates; default: the JDK's trust store.
+     * <li>{@code tls.key.file}: the client's private key and certificate.
+     * <li>{@code tls.trust.password.file}, {@code tls.key.password.file}: files that contain the stores' passwords.
+     * <li>{@code tls.verify.hostname}: true or false; default: true.
+     * </ul>
      *
-     * @param settings the values by name
-     * @return the configuration
-     * @throws IllegalArgumentException if a name is unknown, a value makes no sense, or the file of the credentials
-     *     cannot be used; the message lists all problems
+     * @throws IllegalArgumentException if a name is unknown, a value is invalid or the credentials file is unusable;
+     *     the message lists all problems
      */
     public static CoordinationSecurity from(Map<String, String> settings) {
         List<String> problems = new ArrayList<>();
@@ -111,7 +93,7 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
         if (!isTrue(settings, TLS, isNamed)) {
             if (isNamed) {
                 throw new IllegalArgumentException(
-                        "tls=false, and yet there are settings of it; leave one of them out");
+                        "tls=false conflicts with the tls.* settings; remove one or the other");
             }
             return Optional.empty();
         }
@@ -156,12 +138,7 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
         };
     }
 
-    /**
-     * Adds this to the configuration of a client.
-     *
-     * @param builder the configuration
-     * @return the builder
-     */
+    /** Applies these settings to a builder and returns it. */
     public CoordinationConfig.Builder applyTo(CoordinationConfig.Builder builder) {
         credentials.ifPresent(builder::credentials);
         tls.ifPresent(builder::tls);

@@ -7,49 +7,42 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Opens a {@link Coordination} by the scheme of a URI. */
+/** Opens a {@link Coordination}, selecting the back end by URI scheme. */
 public final class Coordinations {
     private Coordinations() {}
 
     /**
-     * Opens a client from the text of a URI. A scheme alone, such as {@code local:}, stands for {@code
-     * local:memory}: it has no form as a {@link URI}.
+     * Opens a client from a URI string. {@code local:}, which is not a valid {@link URI}, means {@code local:memory}.
      *
-     * @param uri where the service is
-     * @param config how to use it
-     * @return the client, to be closed by the caller
-     * @throws IllegalArgumentException if the text is no URI, no back end serves the scheme, or the back end does not
-     *     understand the URI
+     * @return the client, which the caller must close
+     * @throws IllegalArgumentException if the URI is invalid or no back end supports its scheme
      */
     public static Coordination open(String uri, CoordinationConfig config) {
         return open(parse(uri), config);
     }
 
     /**
-     * Reads the text of a URI as {@link #open(String, CoordinationConfig)} does.
+     * Parses a URI as {@link #open(String, CoordinationConfig)} does.
      *
-     * @param uri the text
-     * @return the URI
-     * @throws IllegalArgumentException if the text is no URI
+     * @throws IllegalArgumentException if the string is not a URI
      */
     public static URI parse(String uri) {
         try {
             return new URI(uri.equals("local:") ? "local:memory" : uri);
         } catch (URISyntaxException malformed) {
             throw new IllegalArgumentException("not a coordination URI: " + malformed.getReason()
-                    + "; write such as zk://host:2181/chroot or local:");
+                    + "; use a URI such as zk://host:2181/chroot or local:");
         }
     }
 
     /**
-     * Opens a client with the back end that serves the scheme. Does no input or output.
+     * Opens a client with the back end for the URI's scheme. Does no network I/O.
      *
-     * @param uri where the service is, such as {@code zk://h1:2181,h2:2181/chroot} or
-     *     {@code local:memory}
-     * @param config how to use it
-     * @return the client, to be closed by the caller
-     * @throws IllegalArgumentException if no back end on the class path or module path serves the scheme, or the back
-     *     end does not understand the URI
+     * @param uri the service address, such as {@code zk://h1:2181,h2:2181/chroot} or {@code local:memory}
+     * @param config the client settings
+     * @return the client, which the caller must close
+     * @throws IllegalArgumentException if the URI is invalid or no back end on the class path or module path supports
+     *     its scheme
      */
     public static Coordination open(URI uri, CoordinationConfig config) {
         String scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
@@ -64,7 +57,7 @@ public final class Coordinations {
                 + withoutUserInfo(uri) + ", known=" + known + "; use a known scheme or add the back end's artifact");
     }
 
-    /** Our own loader: the caller's context loader may be one of a container that does not see the back ends. */
+    /** Avoids the context class loader, which in a container may not see the back ends. */
     private static ClassLoader loader() {
         return Coordinations.class.getClassLoader();
     }

@@ -9,8 +9,7 @@ import java.util.Properties;
 import java.util.Set;
 
 /**
- * Reads credentials from a properties file. Stateless. What fails here names the file and the keys that are known,
- * never what stands in the file: one that is not as it should be may hold the bare password in any place.
+ * Parses a credentials file. Errors never quote its contents, because a malformed file may have the password anywhere.
  */
 final class CredentialsFile {
     private static final String USER = "user";
@@ -21,17 +20,10 @@ final class CredentialsFile {
 
     private CredentialsFile() {}
 
-    /**
-     * Reads a file.
-     *
-     * @param file the file
-     * @return the credentials, whose password is read anew at each use
-     * @throws IllegalArgumentException if it cannot be read or is not as it should be
-     */
     static Credentials read(Path file) {
         Properties lines = load(file);
         if (!KNOWN.containsAll(lines.stringPropertyNames())) {
-            throw unusable(file, "it has a line with another key");
+            throw unusable(file, "it has an unknown key");
         }
         String user = lines.getProperty(USER, "").strip();
         if (user.isEmpty()) {
@@ -66,7 +58,7 @@ final class CredentialsFile {
                             + "; check that the file exists, is readable, small, and UTF-8",
                     unreadable);
         } catch (IllegalArgumentException malformed) {
-            // Its own text may quote from the file.
+            // Drop the cause: its message may quote the file.
             throw unusable(file, "it has a malformed \\u escape");
         }
         return lines;
@@ -75,6 +67,6 @@ final class CredentialsFile {
     private static IllegalArgumentException unusable(Path file, String why) {
         return new IllegalArgumentException("credentials file cannot be used: file=" + file.toAbsolutePath()
                 + ", reason=" + why + "; write user=NAME, then password=TEXT or password.file=PATH, and method=password"
-                + " or method=sasl, a line each");
+                + " or method=sasl, one per line");
     }
 }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.OptionalLong;
 
-/** A key with its value, as it was at one revision. Immutable; values are copied on the way in and out. */
+/** A key and its value at one revision. Immutable; values are defensively copied. */
 public final class Entry {
     private final Key key;
     private final byte[] value;
@@ -13,12 +13,12 @@ public final class Entry {
     private final OptionalLong ownerSessionId;
 
     /**
-     * Makes an entry.
+     * Creates an entry.
      *
-     * @param key the name
-     * @param value the bytes, may be empty; copied
-     * @param version the state in which the key was read
-     * @param ownerSessionId the id of the session with which the key ends, empty for a key that stays
+     * @param key the key
+     * @param value the value, possibly empty; copied
+     * @param version the version that was read
+     * @param ownerSessionId the owning session of an ephemeral key; empty for a persistent key
      */
     public Entry(Key key, byte[] value, Version version, OptionalLong ownerSessionId) {
         this.key = Objects.requireNonNull(key, "key");
@@ -27,66 +27,40 @@ public final class Entry {
         this.ownerSessionId = Objects.requireNonNull(ownerSessionId, "ownerSessionId");
     }
 
-    /**
-     * The name.
-     *
-     * @return the key
-     */
+    /** Returns the key. */
     public Key key() {
         return key;
     }
 
-    /**
-     * The bytes.
-     *
-     * @return a copy of the value, may be empty
-     */
+    /** Returns a copy of the value, which may be empty. */
     public byte[] value() {
         return value.clone();
     }
 
-    /**
-     * The bytes read as text.
-     *
-     * @return the value decoded as UTF-8
-     */
+    /** Returns the value decoded as UTF-8. */
     public String valueText() {
         return new String(value, StandardCharsets.UTF_8);
     }
 
-    /**
-     * The length of the value.
-     *
-     * @return its number of bytes
-     */
+    /** Returns the size of the value in bytes. */
     public int valueSizeBytes() {
         return value.length;
     }
 
-    /**
-     * The state in which the key was read, to be given to a conditional write.
-     *
-     * @return the version
-     */
+    /** Returns the version that was read, for use in a conditional write. */
     public Version version() {
         return version;
     }
 
     /**
-     * The session that owns an ephemeral key. Ownership is judged by this id, never by the key or the value.
-     *
-     * @return the id, or empty for a key that stays
+     * Returns the id of the owning session, or empty for a persistent key. Determine ownership from this id, never from
+     * the key or value.
      */
     public OptionalLong ownerSessionId() {
         return ownerSessionId;
     }
 
-    /**
-     * Tells whether a session owns this key.
-     *
-     * @param session the session
-     * @return true if the key ends with exactly this session
-     */
+    /** Returns whether this is an ephemeral key owned by the given session. */
     public boolean isOwnedBy(Session session) {
         return ownerSessionId.isPresent() && ownerSessionId.getAsLong() == session.id();
     }
@@ -105,7 +79,7 @@ public final class Entry {
         return Objects.hash(key, version, ownerSessionId, Arrays.hashCode(value));
     }
 
-    /** Names the key and its state; the value is left out since it may be large or secret. */
+    /** Describes the entry without its value, which may be large or secret. */
     @Override
     public String toString() {
         return "Entry[key=" + key + ", valueSizeBytes=" + value.length + ", version=" + version + ", ownerSessionId="

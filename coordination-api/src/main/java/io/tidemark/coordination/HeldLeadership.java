@@ -13,47 +13,32 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leadership that was won. Its watch is only a hint: whether the key was taken away is decided by a linearizable
- * read. Any thread.
+ * An acquired leadership. Watch events are only hints: a linearizable read decides whether the key was lost.
+ * Thread-safe.
  */
 final class HeldLeadership implements Leadership, WatchListener {
     private final Coordination coordination;
     private final Session session;
     private final Executor retryExecutor;
-    private final Prize prize;
+    private final Grant grant;
     private final AtomicBoolean over = new AtomicBoolean();
     private final AtomicBoolean resigning = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> lost = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> resigned = new CompletableFuture<>();
     private final AtomicReference<@Nullable Watch> watch = new AtomicReference<>();
 
-    /**
-     * What a leader holds.
-     *
-     * @param key its own key
-     * @param version the version of that key
-     * @param termKey the term key
-     * @param termVersion the version that the term key has while nobody else was elected
-     * @param term the number
-     */
-    record Prize(Key key, Version version, Key termKey, Version termVersion, long term) {}
+    /** The keys written by the winning transaction. {@code termVersion} is current until another leader is elected. */
+    record Grant(Key key, Version version, Key termKey, Version termVersion, long term) {}
 
-    /**
-     * Makes a leadership.
-     *
-     * @param ballot the campaign that won it
-     * @param prize what it won
-     */
-    HeldLeadership(Ballot ballot, Prize prize) {
-        this.coordination = ballot.coordination();
-        this.session = ballot.session();
-        this.retryExecutor = ballot.retryExecutor();
-        this.prize = prize;
+    HeldLeadership(Candidacy candidacy, Grant grant) {
+        this.coordination = candidacy.coordination();
+        this.session = candidacy.session();
+        this.retryExecutor = candidacy.retryExecutor();
+        this.grant = grant;
     }
 
-    /** Begins to look after the key. */
     void begin() {
-        watch.set(coordination.watch(prize.key(), this));
+        watch.set(coordination.watch(grant.key(), this));
         session.terminated().thenAccept(state -> end());
         if (over.get()) {
             closeWatch();
@@ -62,12 +47,12 @@ final class HeldLeadership implements Leadership, WatchListener {
 
     @Override
     public long term() {
-        return prize.term();
+        return grant.term();
     }
 
     @Override
     public Txn.Builder guard(Txn.Builder builder) {
-        return builder.check(prize.termKey(), prize.termVersion());
+        return builder.check(grant.termKey(), grant.termVersion());
     }
 
     @Override
@@ -84,8 +69,8 @@ final class HeldLeadership implements Leadership, WatchListener {
     public CompletionStage<@Nullable Void> resign() {
         if (resigning.compareAndSet(false, true)) {
             end();
-            long created = prize.version().createRevision();
-            new KeyRelease(coordination, prize.key(), created, prize.termKey(), prize.termVersion())
+            long created = grant.version().createRevision();
+            new KeyRelease(coordination, grant.key(), created, grant.termKey(), grant.termVersion())
                     .run()
                     .whenComplete((gone, failure) -> {
                         if (failure == null) {
@@ -114,7 +99,7 @@ final class HeldLeadership implements Leadership, WatchListener {
 
     @Override
     public void onSnapshot(Listing state) {
-        if (state.find(prize.key()).filter(this::isUntouched).isEmpty()) {
+        if (state.find(grant.key()).filter(this::isUntouched).isEmpty()) {
             verify();
         }
     }
@@ -129,10 +114,10 @@ final class HeldLeadership implements Leadership, WatchListener {
             return;
         }
         runOrResign(() -> coordination
-                .get(prize.key(), ReadMode.LINEARIZABLE)
+                .get(grant.key(), ReadMode.LINEARIZABLE)
                 .whenComplete((entry, failure) -> runOrResign(() -> {
                     if (failure == null) {
-                        judge(Objects.requireNonNull(entry));
+                        checkKey(Objects.requireNonNull(entry));
                     } else if (!session.state().isFinal()) {
                         retryExecutor.execute(this::verify);
                     }
@@ -141,16 +126,16 @@ final class HeldLeadership implements Leadership, WatchListener {
 
     /** A leader that can no longer check its key must stop leading. */
     private void runOrResign(Runnable step) {
-        if (!BackgroundFailures.run("checking the leader key " + prize.key(), step)) {
+        if (!BackgroundFailures.run("checking the leader key " + grant.key(), step)) {
             BackgroundFailures.run("resigning a leadership", this::resign);
         }
     }
 
-    private void judge(Optional<Entry> entry) {
+    private void checkKey(Optional<Entry> entry) {
         if (entry.filter(this::isUntouched).isPresent()) {
             return;
         }
-        // Somebody took the key away, or wrote to it by hand: give up first, then others may contend.
+        // The key was deleted or modified externally. Stop leading before other candidates can win.
         if (entry.isPresent() && entry.get().isOwnedBy(session)) {
             resign();
         } else {
@@ -159,11 +144,11 @@ final class HeldLeadership implements Leadership, WatchListener {
     }
 
     private boolean isUntouched(Entry entry) {
-        return entry.version().equals(prize.version()) && entry.isOwnedBy(session);
+        return entry.version().equals(grant.version()) && entry.isOwnedBy(session);
     }
 
     @Override
     public String toString() {
-        return "Leadership[key=" + prize.key() + ", term=" + prize.term() + ", over=" + over + "]";
+        return "Leadership[key=" + grant.key() + ", term=" + grant.term() + ", over=" + over + "]";
     }
 }

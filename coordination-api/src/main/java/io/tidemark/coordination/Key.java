@@ -3,17 +3,17 @@ package io.tidemark.coordination;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The name of an entry: parts that are separated by '/', beginning with '/' and not ending with it.
+ * The name of an entry: a '/'-separated path with a leading and no trailing '/'.
  *
- * <p>A part is neither empty, {@code .} nor {@code ..}, and holds no control characters, surrogates, private-use
- * characters or specials (the narrowest rule of all back ends). Parents are implied by their children and hold no
- * value: <em>a key that holds a value has no children</em>. {@link #ROOT} names the top directory and never holds a
- * value. Keys are ordered by the UTF-16 units of their path.
+ * <p>A path component must not be empty, {@code .} or {@code ..}, or contain control characters, surrogates,
+ * private-use characters or Unicode specials (the strictest rule of any back end). Parents are implicit and have no
+ * value: <em>a key with a value has no children</em>. {@link #ROOT} never has a value. Keys are ordered by the UTF-16
+ * code units of their paths.
  *
  * @param path the whole path, such as {@code /brokers/ids/3}
  */
 public record Key(String path) implements Comparable<Key> {
-    /** The top directory, {@code /}. */
+    /** The root directory, {@code /}. */
     public static final Key ROOT = new Key("/");
 
     /**
@@ -32,7 +32,7 @@ public record Key(String path) implements Comparable<Key> {
     }
 
     /**
-     * Makes a key from its path.
+     * Returns the key with the given path.
      *
      * @param path the whole path
      * @return the key
@@ -73,28 +73,19 @@ public record Key(String path) implements Comparable<Key> {
         return new IllegalArgumentException("invalid key: " + why + ": path=" + path);
     }
 
-    /**
-     * Tells whether this is the top directory.
-     *
-     * @return true for {@link #ROOT}
-     */
+    /** Returns whether this is {@link #ROOT}. */
     public boolean isRoot() {
         return path.length() == 1;
     }
 
-    /**
-     * The last part of the path.
-     *
-     * @return the name, empty for the root
-     */
+    /** Returns the last path component, or an empty string for the root. */
     public String name() {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 
     /**
-     * The directory that holds this key.
+     * Returns the parent directory.
      *
-     * @return the parent
      * @throws IllegalStateException if this is the root
      */
     public Key parent() {
@@ -106,22 +97,16 @@ public record Key(String path) implements Comparable<Key> {
     }
 
     /**
-     * A key below this one.
+     * Returns a descendant of this key.
      *
-     * @param name one or more parts, without a leading '/'
-     * @return the longer key
+     * @param name one or more path components, without a leading '/'
      * @throws IllegalArgumentException if the result is not a valid key
      */
     public Key child(String name) {
         return new Key(isRoot() ? "/" + name : path + "/" + name);
     }
 
-    /**
-     * Tells whether a key lies anywhere below this one. {@code /a/bc} is not below {@code /a/b}.
-     *
-     * @param other the key that may lie below
-     * @return true if it does; false for this key itself
-     */
+    /** Returns whether this key is a proper ancestor of another. {@code /a/b} is not an ancestor of {@code /a/bc}. */
     public boolean isAncestorOf(Key other) {
         if (isRoot()) {
             return !other.isRoot();
@@ -131,11 +116,7 @@ public record Key(String path) implements Comparable<Key> {
                 && other.path.startsWith(path);
     }
 
-    /**
-     * The length as stored.
-     *
-     * @return the number of bytes of the path in UTF-8
-     */
+    /** Returns the size of the path in UTF-8 bytes. */
     public int sizeBytes() {
         return path.getBytes(StandardCharsets.UTF_8).length;
     }

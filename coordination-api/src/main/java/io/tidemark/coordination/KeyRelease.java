@@ -8,8 +8,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a key that this process created, and no other that took its name: the creation is recognised by its
- * revision. Settles unknown outcomes by looking again, a limited number of times.
+ * Deletes a key only if it has the given create revision, so that a recreated key survives. After an unknown outcome it
+ * reads the key again, a bounded number of times.
  */
 final class KeyRelease {
     private static final int ATTEMPTS_MAX = 5;
@@ -20,16 +20,7 @@ final class KeyRelease {
     private final @Nullable Key guardKey;
     private final @Nullable Version guardVersion;
 
-    /**
-     * Prepares the removal.
-     *
-     * @param coordination where
-     * @param key the key
-     * @param createRevision the creation that is meant
-     * @param guardKey a key that must not have moved, for a back end whose versions may repeat after a deletion; or
-     *     null
-     * @param guardVersion its version, or null
-     */
+    /** The optional guard key must be unchanged. It protects back ends whose versions can repeat after a deletion. */
     KeyRelease(
             Coordination coordination,
             Key key,
@@ -43,11 +34,6 @@ final class KeyRelease {
         this.guardVersion = guardVersion;
     }
 
-    /**
-     * Removes the key if it is there.
-     *
-     * @return completes when it is gone; fails when that could not be reached
-     */
     CompletionStage<@Nullable Void> run() {
         return attempt(1);
     }

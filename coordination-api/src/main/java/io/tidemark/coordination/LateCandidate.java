@@ -6,29 +6,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a candidate that appears late: a creation with unknown outcome may be applied after the candidate has
- * given up, and would block the queue for as long as its session lives. Ends with the session.
+ * Deletes the key of a withdrawn candidate if it appears later. A create with an unknown outcome can be applied after
+ * the withdrawal, and would block the queue until the session ends. Stops with the session.
  */
 final class LateCandidate implements WatchListener {
-    private final Ballot ballot;
+    private final Candidacy candidacy;
     private final Key candidate;
     private final AtomicReference<@Nullable Watch> watch = new AtomicReference<>();
 
-    /**
-     * Prepares the look-out.
-     *
-     * @param ballot the campaign that gave up
-     * @param candidate its key
-     */
-    LateCandidate(Ballot ballot, Key candidate) {
-        this.ballot = ballot;
+    LateCandidate(Candidacy candidacy, Key candidate) {
+        this.candidacy = candidacy;
         this.candidate = candidate;
     }
 
-    /** Begins to look out. */
     void begin() {
-        watch.set(ballot.coordination().watch(candidate, this));
-        ballot.session().terminated().thenAccept(state -> {
+        watch.set(candidacy.coordination().watch(candidate, this));
+        candidacy.session().terminated().thenAccept(state -> {
             Watch open = watch.getAndSet(null);
             if (open != null) {
                 BackgroundFailures.run("closing the watch of a candidate", open::close);
@@ -52,13 +45,13 @@ final class LateCandidate implements WatchListener {
 
     private void remove(Entry entry) {
         long created = entry.version().createRevision();
-        new KeyRelease(ballot.coordination(), candidate, created, null, null)
+        new KeyRelease(candidacy.coordination(), candidate, created, null, null)
                 .run()
                 .whenComplete((gone, failure) -> {
-                    if (failure != null && !ballot.session().state().isFinal()) {
+                    if (failure != null && !candidacy.session().state().isFinal()) {
                         BackgroundFailures.run(
                                 "removing the candidate " + candidate,
-                                () -> ballot.retryExecutor().execute(() -> remove(entry)));
+                                () -> candidacy.retryExecutor().execute(() -> remove(entry)));
                     }
                 });
     }

@@ -9,21 +9,22 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Elects one leader among sessions, written once above {@link Coordination}. Each leadership has a persistent term,
- * raised by one in the same transaction that wins, which fences all leaders before: see {@link Leadership#guard}.
+ * Elects one leader among sessions, on any {@link Coordination}. The winning transaction increments a persistent term,
+ * which fences all earlier leaders: see {@link Leadership#guard}.
  *
- * <p>{@link Mode#BY_NAME}: one ephemeral key, and its first creator leads. {@link Mode#QUEUE}: each candidate has an
- * ephemeral key of its own, and the one that was created first leads; each candidate watches only the one before it.
- * A write with unknown outcome is settled by the version of the term key, which never moves back. Any thread; holds
- * no thread. Stages given out here complete on the callback executor of the {@link Coordination}, or in the calling
- * thread; to wait for one inside a callback, the executor needs more than one thread.
+ * <p>With {@link Mode#BY_NAME}, the first candidate to create a shared ephemeral key leads. With {@link Mode#QUEUE},
+ * each candidate creates its own ephemeral key and watches only its predecessor, and the oldest leads. Unknown outcomes
+ * are resolved from the version of the term key, which only increases.
+ *
+ * <p>Thread-safe; owns no thread. Returned stages complete on the callback executor or the calling thread. Waiting for
+ * one in a callback requires an executor with more than one thread.
  */
 public final class LeaderElection {
-    /** How candidates compete. */
+    /** The election algorithm. */
     public enum Mode {
         /** One key; the first creator leads. */
         BY_NAME,
-        /** A key for each candidate; the lowest creation order leads. */
+        /** One key per candidate; the oldest leads. */
         QUEUE
     }
 
@@ -52,17 +53,16 @@ public final class LeaderElection {
         this.candidateIds = candidateIds;
         if (key.equals(termKey) || key.isAncestorOf(termKey) || termKey.isAncestorOf(key)) {
             throw new IllegalArgumentException(
-                    "the term needs a key beside that of the election: key=" + key + ", termKey=" + termKey);
+                    "the term key and the election key must not overlap: key=" + key + ", termKey=" + termKey);
         }
     }
 
     /**
-     * An election in which the first creator of a key leads.
+     * Returns an election in which the first candidate to create a key leads.
      *
-     * @param coordination where; must outlive the election and is not closed by it
-     * @param leaderKey holds the leader's info while it leads
-     * @param termKey holds the last term, as a decimal number in text; made by the first leader
-     * @return the election
+     * @param coordination the client; must outlive the election, which does not close it
+     * @param leaderKey stores the current leader's info
+     * @param termKey stores the latest term as decimal text; created by the first leader
      */
     public static LeaderElection byName(Coordination coordination, Key leaderKey, Key termKey) {
         Executor pause = SystemSeam.delayedExecutor(RETRY_PAUSE);
@@ -70,12 +70,11 @@ public final class LeaderElection {
     }
 
     /**
-     * An election in which candidates lead in the order of their arrival.
+     * Returns an election in which candidates lead in order of arrival.
      *
-     * @param coordination where; must outlive the election and is not closed by it
-     * @param dir the candidates are the keys below its child {@code candidates}
-     * @param termKey holds the last term, as a decimal number in text; made by the first leader
-     * @return the election
+     * @param coordination the client; must outlive the election, which does not close it
+     * @param dir the directory whose child {@code candidates} contains the candidates' keys
+     * @param termKey stores the latest term as decimal text; created by the first leader
      */
     public static LeaderElection byQueue(Coordination coordination, Key dir, Key termKey) {
         Executor pause = SystemSeam.delayedExecutor(RETRY_PAUSE);
@@ -84,41 +83,35 @@ public final class LeaderElection {
     }
 
     /**
-     * The same election with pauses and names that are passed in, for a simulation.
+     * Returns a copy with the given retry executor and id source, for simulation.
      *
-     * @param executor runs each task after a pause, by which failed calls are tried again; 200 ms unless set
-     * @param ids names the candidates of a queue; each name only once
-     * @return the changed election
+     * @param executor runs each retry after a backoff; the default waits 200 ms
+     * @param ids supplies a unique id for each candidate of a queue
      */
     public LeaderElection with(Executor executor, Supplier<UUID> ids) {
         return new LeaderElection(coordination, mode, key, termKey, executor, ids);
     }
 
-    /**
-     * How candidates compete.
-     *
-     * @return the mode
-     */
+    /** Returns the election algorithm. */
     public Mode mode() {
         return mode;
     }
 
     /**
-     * Competes until it wins, the session ends, or the campaign is cancelled. Lost connections are waited for. One
-     * campaign or leadership at a time for one session.
+     * Campaigns until the candidate wins, its session ends or the campaign is cancelled. Retries after a connection
+     * loss. A session may have one campaign or leadership at a time.
      *
-     * @param session the candidate; its end is the end of the campaign and of the leadership
-     * @param info the value of the leader's key, for others to read; copied
-     * @return the leadership. Fails with {@link SessionExpiredException} when the session ends, with
-     *     {@link AccessDeniedException} or {@link CoordinationClosedException}, or with {@link
-     *     IllegalStateException} if the keys hold something else than an election. Cancelling it
-     *     ({@code toCompletableFuture().cancel(true)}) withdraws the candidate
+     * @param session the candidate's session; the campaign and the leadership end with it
+     * @param info the value to publish in the leader's key; copied
+     * @return the leadership. Fails with {@link SessionExpiredException}, {@link AccessDeniedException} or {@link
+     *     CoordinationClosedException}, or with {@link IllegalStateException} if the keys contain unrelated data.
+     *     Cancelling it ({@code toCompletableFuture().cancel(true)}) withdraws the candidate
      */
     public CompletionStage<Leadership> campaign(Session session, byte[] info) {
-        Ballot ballot = new Ballot(coordination, session, info, key, termKey, retryExecutor);
+        Candidacy candidacy = new Candidacy(coordination, session, info, key, termKey, retryExecutor);
         Campaign campaign = mode == Mode.BY_NAME
-                ? new NameCampaign(ballot)
-                : new QueueCampaign(ballot, candidateIds.get().toString());
+                ? new NameCampaign(candidacy)
+                : new QueueCampaign(candidacy, candidateIds.get().toString());
         return campaign.start();
     }
 }

@@ -4,18 +4,19 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A won election, see an election. Ends with its session, by {@link #resign}, or when its key is taken away. */
+/**
+ * The result of winning a {@link LeaderElection}. Ends with its session, on {@link #resign}, or when its key is
+ * deleted.
+ */
 public interface Leadership {
     /**
-     * The number of this leadership: persistent, and one higher than that of the leader before. The fencing token for
-     * storage and peers.
-     *
-     * @return the term, at least 1
+     * Returns the persistent term, which starts at 1 and increases by one with each leader. Use it as the fencing token
+     * for storage and peers.
      */
     long term();
 
     /**
-     * Adds the condition that no later leader was elected. Every write of a leader carries it.
+     * Adds the condition that no later leader has been elected. A leader should guard every write.
      *
      * @param builder the transaction; the condition becomes its next operation
      * @return the same builder
@@ -23,25 +24,19 @@ public interface Leadership {
     Txn.Builder guard(Txn.Builder builder);
 
     /**
-     * Tells whether the leadership is surely held for at least a margin from now, see {@link Session#isValid}.
-     *
-     * @param margin how much time must be left
-     * @return true if so; never true after {@link #lost} has completed
+     * Returns whether the leadership is guaranteed for at least {@code margin} from now; see {@link Session#isValid}.
+     * Always false once {@link #lost} has completed.
      */
     boolean isValid(Duration margin);
 
-    /**
-     * Completes once when the leadership is over, for whatever reason.
-     *
-     * @return the stage; it never fails
-     */
+    /** Returns a stage that completes when the leadership ends for any reason. It never fails. */
     CompletionStage<@Nullable Void> lost();
 
     /**
-     * Gives the leadership up, so that another may be elected at once.
+     * Resigns, so that another candidate can be elected immediately. {@link #isValid} is false from this call on.
      *
-     * @return completes when the key is gone; {@link #isValid} is false from the call on. Fails like a transaction if
-     *     the service cannot be reached; the key then ends with the session
+     * @return a stage that completes when the key is deleted. If the service is unreachable it fails like a
+     *     transaction, and the key is deleted when the session ends
      */
     CompletionStage<@Nullable Void> resign();
 }

@@ -3,32 +3,26 @@ package io.tidemark.coordination;
 import java.time.Duration;
 
 /**
- * What a back end can take. Sizes are checked before anything is sent, so that a request which is too large does no
- * harm to the connection.
+ * The size and time to live (TTL) limits of a back end. Sizes are checked before sending, so an oversized request
+ * cannot break the connection.
  *
- * @param maxValueBytes largest value
- * @param maxKeyBytes largest key, in bytes of UTF-8
- * @param maxTxnOps most operations of one transaction
- * @param maxTxnBytes largest sum of the keys and values of one transaction
- * @param minTtl shortest time to live of a session; shorter wishes are raised to it
- * @param maxTtl longest time to live of a session; longer wishes are lowered to it
+ * @param maxValueBytes the maximum value size
+ * @param maxKeyBytes the maximum key size, in UTF-8 bytes
+ * @param maxTxnOps the maximum number of operations in a transaction
+ * @param maxTxnBytes the maximum total size of a transaction's keys and values
+ * @param minTtl the minimum session TTL; shorter requests are raised to it
+ * @param maxTtl the maximum session TTL; longer requests are lowered to it
  */
 public record Limits(
         int maxValueBytes, int maxKeyBytes, int maxTxnOps, int maxTxnBytes, Duration minTtl, Duration maxTtl) {
-    /** What every back end takes. {@link Txn.Builder#build} checks these; a back end may not offer less. */
+    /** The limits that every back end must support. Enforced by {@link Txn.Builder#build}. */
     public static final Limits PORTABLE =
             new Limits(512 * 1024, 512, 100, 768 * 1024, Duration.ofSeconds(2), Duration.ofSeconds(40));
 
     /**
-     * Checks that the limits make sense.
+     * Validates the limits.
      *
-     * @param maxValueBytes largest value
-     * @param maxKeyBytes largest key
-     * @param maxTxnOps most operations of one transaction
-     * @param maxTxnBytes largest sum of the keys and values of one transaction
-     * @param minTtl shortest time to live
-     * @param maxTtl longest time to live
-     * @throws IllegalArgumentException if a limit is not positive, or the shortest time is above the longest
+     * @throws IllegalArgumentException if a limit is not positive or {@code minTtl} exceeds {@code maxTtl}
      */
     public Limits {
         if (maxValueBytes <= 0 || maxKeyBytes <= 0 || maxTxnOps <= 0 || maxTxnBytes <= 0) {
@@ -42,11 +36,9 @@ public record Limits(
     }
 
     /**
-     * Brings a wish for a time to live into the range.
+     * Returns the requested TTL clamped to {@code [minTtl, maxTtl]}.
      *
-     * @param ttl the wish
-     * @return the nearest time in {@code [minTtl, maxTtl]}
-     * @throws IllegalArgumentException if the wish is not positive
+     * @throws IllegalArgumentException if the TTL is not positive
      */
     public Duration clampTtl(Duration ttl) {
         if (ttl.isZero() || ttl.isNegative()) {

@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.HeldLeadership.Prize;
+import io.tidemark.coordination.HeldLeadership.Grant;
 import io.tidemark.coordination.TxnResult.Committed;
 import io.tidemark.coordination.TxnResult.Conflict;
 import java.util.Optional;
@@ -9,39 +9,33 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A campaign by name: creates the leader's key and raises the term in one transaction.
+ * A campaign that creates the leader key and increments the term in one transaction.
  *
- * <p>A try with unknown outcome may still be applied later, but only as long as the term key has the version which
- * the try expected. So it is settled when the term has moved, and until then every further try moves the term itself
- * or finds the key created.
+ * <p>An attempt with an unknown outcome can be applied for as long as the term key has the version it expected. It is
+ * therefore resolved once the term changes. Until then, each new attempt either changes the term or finds the key.
  */
 final class NameCampaign extends Campaign {
-    /** The term of the last try whose outcome is unknown, null if all are settled. */
+    /** The term read by the last attempt with an unknown outcome; null if all are resolved. */
     private volatile @Nullable Term unsettled;
-    /** The term of the leader that is waited for; null if the next try has to read. */
+    /** The term of the leader being waited for; null if the next attempt must read it. */
     private volatile @Nullable Term awaited;
 
-    /**
-     * Makes a campaign.
-     *
-     * @param ballot what the candidate stands with; its key is the leader's key
-     */
-    NameCampaign(Ballot ballot) {
-        super(ballot);
+    NameCampaign(Candidacy candidacy) {
+        super(candidacy);
     }
 
     @Override
     CompletionStage<Outcome> contend() {
-        Coordination coordination = ballot().coordination();
-        Key termKey = ballot().termKey();
+        Coordination coordination = candidacy().coordination();
+        Key termKey = candidacy().termKey();
         Term next = awaited;
         awaited = null;
         if (next != null && unsettled == null) {
-            // The leader's key is gone, so that nobody has raised the term yet; else the transaction finds that out.
+            // The leader key was just deleted, so the term is probably unchanged. The transaction checks that.
             return create(next);
         }
         return coordination
-                .get(ballot().key(), ReadMode.LINEARIZABLE)
+                .get(candidacy().key(), ReadMode.LINEARIZABLE)
                 .thenCompose(leader -> coordination
                         .get(termKey, ReadMode.LINEARIZABLE)
                         .thenCompose(entry -> decide(leader, Term.read(termKey, entry))));
@@ -51,33 +45,39 @@ final class NameCampaign extends Campaign {
         Term open = unsettled;
         boolean moved = open != null && !term.equals(open);
         if (leader.isEmpty()) {
-            // Even if the term has moved, a try of ours may have been applied and its key taken away again.
+            // Even if the term changed, our attempt may have been applied and its key deleted since.
             unsettled = moved ? null : open;
             return create(term);
         }
         Entry entry = leader.get();
-        if (!entry.isOwnedBy(ballot().session())) {
+        if (!entry.isOwnedBy(candidacy().session())) {
             unsettled = moved ? null : open;
             awaited = term;
-            return CompletableFuture.completedFuture(new Outcome.Behind(ballot().key()));
+            return CompletableFuture.completedFuture(
+                    new Outcome.Behind(candidacy().key()));
         }
         if (moved && term.wasRaisedAt(entry.version().createRevision())) {
             unsettled = null;
-            return CompletableFuture.completedFuture(new Outcome.Won(prize(entry.version(), term)));
+            return CompletableFuture.completedFuture(new Outcome.Won(grant(entry.version(), term)));
         }
         // A key of our own session that an earlier leadership could not remove.
         Version version = entry.version();
         return new KeyRelease(
-                        ballot().coordination(), ballot().key(), version.createRevision(), term.key(), term.version())
+                        candidacy().coordination(),
+                        candidacy().key(),
+                        version.createRevision(),
+                        term.key(),
+                        term.version())
                 .run()
                 .thenApply(gone -> new Outcome.Again());
     }
 
     private CompletionStage<Outcome> create(Term term) {
-        Ballot ballot = ballot();
-        Txn txn = term.raise(Txn.builder().createEphemeral(ballot.key(), ballot.info(), ballot.session()))
+        Candidacy candidacy = candidacy();
+        Txn txn = term.raise(Txn.builder().createEphemeral(candidacy.key(), candidacy.info(), candidacy.session()))
                 .build();
-        return ballot.coordination()
+        return candidacy
+                .coordination()
                 .commit(txn)
                 .whenComplete((result, failure) -> {
                     if (failure != null && unwrap(failure) instanceof OutcomeUnknownException) {
@@ -92,31 +92,32 @@ final class NameCampaign extends Campaign {
             unsettled = null;
             Version termVersion = committed.versions().get(1);
             return new Outcome.Won(
-                    prize(committed.versions().get(0), new Term(term.key(), term.number() + 1, termVersion)));
+                    grant(committed.versions().get(0), new Term(term.key(), term.number() + 1, termVersion)));
         }
         if (result instanceof Conflict conflict && conflict.kind() == TxnResult.Kind.NOT_A_LEAF) {
             throw new IllegalStateException("a key of the election has keys below it, or a value above it: key="
-                    + ballot().key() + ", termKey=" + ballot().termKey() + "; use other keys");
+                    + candidacy().key() + ", termKey=" + candidacy().termKey() + "; use other keys");
         }
         return new Outcome.Again();
     }
 
-    private Prize prize(Version version, Term term) {
+    private Grant grant(Version version, Term term) {
         Version termVersion = term.version();
         if (termVersion == null) {
-            throw new IllegalStateException("a leader without a term: key=" + ballot().key());
+            throw new IllegalStateException(
+                    "a leader without a term: key=" + candidacy().key());
         }
-        return new Prize(ballot().key(), version, term.key(), termVersion, term.number());
+        return new Grant(candidacy().key(), version, term.key(), termVersion, term.number());
     }
 
-    /** Goes on as long as a try is open: it must not be applied when nobody looks after its key any more. */
+    /** Keeps campaigning while an attempt is unresolved, since it could otherwise create an orphaned leader key. */
     @Override
-    CompletionStage<Outcome> retreat() {
+    CompletionStage<Outcome> cleanUp() {
         return unsettled == null ? CompletableFuture.completedFuture(new Outcome.Gone()) : contend();
     }
 
     @Override
     void leadershipOver() {
-        // The term has moved past all tries of this campaign: none can be applied any more.
+        // The term has changed, so no earlier attempt of this campaign can still be applied.
     }
 }

@@ -7,15 +7,14 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * A password, or where it is found. Asked for anew at each use, so that it can be changed while the process runs.
- * Never shows what it holds in {@link #toString} or in a failure; two secrets are equal only if they are the same
- * object. Any thread.
+ * A password or its source. It is read on each use, so it can be rotated without a restart. It never appears in {@link
+ * #toString} or in exceptions. Compared by identity. Thread-safe.
  */
 public final class Secret {
-    /** How much a file that holds a secret may hold, in bytes. */
+    /** The maximum size of a secret file, in bytes. */
     public static final int FILE_SIZE_BYTES_MAX = 64 * 1024;
 
-    /** Gives the secret, or throws with a text that is safe to show. */
+    /** Reads the secret. The message of an IOException must be safe to show. */
     @FunctionalInterface
     private interface Source {
         String read() throws IOException;
@@ -30,7 +29,7 @@ public final class Secret {
     }
 
     /**
-     * A secret held in memory.
+     * Returns a secret held in memory.
      *
      * @param value the password
      * @return the secret
@@ -44,29 +43,21 @@ public final class Secret {
     }
 
     /**
-     * A secret that somebody else keeps, such as a vault.
+     * Returns a secret from an external source, such as a vault.
      *
-     * @param supplier gives the password; called at each use, from any thread, and should not block for long
-     * @return the secret
+     * @param supplier supplies the password; called on each use, from any thread, and should not block for long
      */
     public static Secret from(Supplier<String> supplier) {
         Objects.requireNonNull(supplier, "supplier");
         return from(supplier, "supplier");
     }
 
-    /**
-     * A secret that somebody else keeps.
-     *
-     * @param supplier gives the password
-     * @param origin says in texts where it comes from
-     * @return the secret
-     */
     static Secret from(Supplier<String> supplier, String origin) {
         return new Secret(supplier::get, origin);
     }
 
     /**
-     * A secret in a file: all of its text but for line ends at the end.
+     * Returns a secret whose value is the contents of a file, without trailing line terminators.
      *
      * @param file the file, in UTF-8, at most {@link #FILE_SIZE_BYTES_MAX} long; read at each use
      * @return the secret
@@ -86,10 +77,9 @@ public final class Secret {
     }
 
     /**
-     * The secret itself, for the call that needs it; not to be kept, logged or put into a message.
+     * Returns the non-empty password. Do not retain it, log it or include it in a message.
      *
-     * @return the password, not empty
-     * @throws CoordinationException if it cannot be had, or is empty; the text names the source only
+     * @throws CoordinationException if it is unreadable or empty; the message names only the source
      */
     public String reveal() {
         String value;
@@ -100,12 +90,12 @@ public final class Secret {
                     "a secret cannot be read: " + origin + "; check that the file exists, is readable and small",
                     unreadable);
         } catch (RuntimeException thrown) {
-            // The supplier's own failure is left out: its text may hold the secret.
+            // Drop the cause: its message may contain the secret.
             throw new CoordinationException("a secret cannot be read: " + origin + ", thrown="
-                    + thrown.getClass().getName() + "; see to the source of the secret");
+                    + thrown.getClass().getName() + "; check the source of the secret");
         }
         if (value == null || value.isEmpty()) {
-            throw new CoordinationException("a secret is empty: " + origin + "; give one or leave it out");
+            throw new CoordinationException("a secret is empty: " + origin + "; provide a value or omit the secret");
         }
         return value;
     }

@@ -5,103 +5,71 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One incarnation of a client at the service; its ephemeral keys end with it. A session never revives: after
- * {@link State#EXPIRED} or {@link State#CLOSED} a new one must be opened, and everything built on the old one anew.
+ * One incarnation of a client at the service. Its ephemeral keys are deleted when it ends. {@link State#EXPIRED} and
+ * {@link State#CLOSED} are final: open a new session and rebuild whatever depended on the old one.
  *
- * <p>The owner's own clock decides how long it may act: {@link #isValid} is false in time even when no message comes
- * through, and the service removes the ephemeral keys later than that.
- *
+ * <p>Validity is measured on the owner's clock. Even during a network partition, {@link #isValid} becomes false before
+ * the service deletes the ephemeral keys.
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>when</th></tr>
- * <tr><td>CONNECTED</td><td>SUSPENDED</td><td>the connection is lost or renewals go unanswered</td></tr>
+ * <tr><td>CONNECTED</td><td>SUSPENDED</td><td>the connection is lost or renewals get no reply</td></tr>
  * <tr><td>SUSPENDED</td><td>CONNECTED</td><td>a renewal is confirmed before the deadline</td></tr>
- * <tr><td>CONNECTED, SUSPENDED</td><td>EXPIRED</td><td>the service said so, or the local deadline passed</td></tr>
- * <tr><td>CONNECTED, SUSPENDED</td><td>CLOSED</td><td>closed by its owner</td></tr>
+ * <tr><td>CONNECTED, SUSPENDED</td><td>EXPIRED</td><td>the service expires it or the local deadline passes</td></tr>
+ * <tr><td>CONNECTED, SUSPENDED</td><td>CLOSED</td><td>its owner closes it</td></tr>
  * </table>
  */
 public interface Session extends AutoCloseable {
-    /** Where a session stands. */
+    /** The state of a session. */
     enum State {
         /** Renewals are confirmed. */
         CONNECTED,
-        /** The service is out of reach; the session may or may not outlive this. */
+        /** The service is unreachable; the session may still recover. */
         SUSPENDED,
         /** Ended by the service or by the local deadline. Final. */
         EXPIRED,
         /** Ended by its owner. Final. */
         CLOSED;
 
-        /**
-         * Tells whether this state is never left.
-         *
-         * @return true for {@link #EXPIRED} and {@link #CLOSED}
-         */
+        /** Returns whether this is {@link #EXPIRED} or {@link #CLOSED}. */
         public boolean isFinal() {
             return this == EXPIRED || this == CLOSED;
         }
     }
 
-    /**
-     * The number by which the service knows this session.
-     *
-     * @return the id, unique in the store
-     */
+    /** Returns the session id, which is unique within the store. */
     long id();
 
-    /**
-     * The time to live that the service granted.
-     *
-     * @return the wish, brought into the range of {@link Limits}
-     */
+    /** Returns the time to live (TTL) granted by the service: the requested one, clamped to the {@link Limits}. */
     Duration ttl();
 
-    /**
-     * Where the session stands.
-     *
-     * @return the state
-     */
+    /** Returns the current state. */
     State state();
 
     /**
-     * Tells whether the session is surely alive for at least a margin from now: the sending time of the last
-     * confirmed renewal plus the time to live less the margin lies ahead, by the monotonic clock. True also while
-     * the service is out of reach, as long as that holds; never true again after it was false for margin zero.
-     * Cheap; never blocks.
+     * Returns whether the session is guaranteed to be alive for at least {@code margin} from now. The deadline is the
+     * send time of the last confirmed renewal plus the TTL, on the monotonic clock, so a suspended session can be
+     * valid. Once false for a zero margin, the result stays false. Cheap; never blocks.
      *
-     * @param margin how much time must be left, not negative
-     * @return true if so
+     * @param margin the required remaining time, not negative
      */
     boolean isValid(Duration margin);
 
-    /**
-     * Adds a listener. It is told the current state first, then each change.
-     *
-     * @param listener the listener
-     */
+    /** Adds a listener, which receives the current state and then each change. */
     void addListener(SessionListener listener);
 
-    /**
-     * Completes once, with the final state, when the service or the local deadline ended the session or its owner
-     * closed it.
-     *
-     * @return the stage; it never fails
-     */
+    /** Returns a stage that completes with the final state when the session expires or is closed. It never fails. */
     CompletionStage<State> terminated();
 
     /**
-     * Closes the session and has its ephemeral keys removed.
+     * Closes the session and deletes its ephemeral keys. The session ends whatever the result.
      *
-     * @return completes when the ephemeral keys are gone; fails with {@link ConnectionLostException} or
-     *     {@link OutcomeUnknownException} if the service did not confirm it within the deadline (they then end with
-     *     the time to live). The session is CLOSED in every case
+     * @return a stage that completes when the keys are deleted. It fails with {@link ConnectionLostException} or {@link
+     *     OutcomeUnknownException} if the service does not confirm in time; the keys then expire with the TTL
      */
     CompletionStage<@Nullable Void> closeAsync();
 
-    /**
-     * Closes like {@link #closeAsync} and waits for its end, within the deadline of a call. Idempotent; throws
-     * nothing.
-     */
+    /** Calls {@link #closeAsync} and waits for up to the operation timeout. Idempotent; never throws. */
     @Override
     void close();
 }

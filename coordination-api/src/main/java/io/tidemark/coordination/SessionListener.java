@@ -6,11 +6,6 @@ package io.tidemark.coordination;
  */
 @FunctionalInterface
 public interface SessionListener {
-    /**
-     * The session is in a state now.
-     *
-     * @param session the session
-     * @param state its state at the time of the change; {@link Session#state} may be further already
-     */
+    /** Called when the session enters a state. {@link Session#state} may already have changed again. */
     void onState(Session session, Session.State state);
 }

@@ -4,60 +4,35 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How a client encrypts its connections to a coordination service. Immutable.
+ * TLS settings for connections to a coordination service. Immutable.
  *
- * @param trust the certificates of those who may vouch for the service; empty for those that the JDK trusts
- * @param key the client's own private key and certificate, for a service that asks for them; empty for none
- * @param verifyHostname whether the service's certificate must name the host that was dialled; true unless a test
- *     needs otherwise
+ * @param trust the trusted certificates; empty for the JDK's trust store
+ * @param key the client's private key and certificate for mutual TLS; empty for none
+ * @param verifyHostname whether the server certificate must match the host name; disable only in tests
  */
 public record TlsConfig(Optional<TlsStore> trust, Optional<TlsStore> key, boolean verifyHostname) {
-    /**
-     * Checks the values.
-     *
-     * @param trust the certificates that are trusted
-     * @param key the client's own
-     * @param verifyHostname whether host names are compared
-     */
+    /** Checks that no component is null. */
     public TlsConfig {
         Objects.requireNonNull(trust, "trust");
         Objects.requireNonNull(key, "key");
     }
 
-    /**
-     * Encryption to a service that the JDK trusts.
-     *
-     * @return the configuration
-     */
+    /** Returns settings that use the JDK's trust store. */
     public static TlsConfig ofJdkTrust() {
         return new TlsConfig(Optional.empty(), Optional.empty(), true);
     }
 
-    /**
-     * Encryption to a service that one of some certificates vouches for.
-     *
-     * @param trust the certificates
-     * @return the configuration
-     */
+    /** Returns settings that trust the given certificates. */
     public static TlsConfig ofTrust(TlsStore trust) {
         return new TlsConfig(Optional.of(trust), Optional.empty(), true);
     }
 
-    /**
-     * The same with a key and certificate by which the client proves who it is.
-     *
-     * @param own the private key and its certificates
-     * @return the configuration
-     */
+    /** Returns a copy that authenticates the client with the given private key and certificate chain. */
     public TlsConfig withKey(TlsStore own) {
         return new TlsConfig(trust, Optional.of(own), verifyHostname);
     }
 
-    /**
-     * The same without a look at the host name in the service's certificate.
-     *
-     * @return the configuration
-     */
+    /** Returns a copy with host name verification disabled. */
     public TlsConfig withoutHostnameCheck() {
         return new TlsConfig(trust, key, false);
     }

@@ -6,29 +6,22 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A file with certificates, or with a private key and its certificates. Immutable; read by the back end when it
- * connects, not before.
+ * A trust store or key store file. Immutable. The back end reads the file only when it connects.
  *
- * @param file where it is
- * @param format how it is written
- * @param password opens it, or the private key in it; empty if it is not protected
+ * @param file the path
+ * @param format the file format
+ * @param password the password of the store or its private key; empty if unprotected
  */
 public record TlsStore(Path file, Format format, Optional<Secret> password) {
-    /** How a file with certificates is written. */
+    /** The format of a store file. */
     public enum Format {
-        /** A binary store, as {@code keytool} and {@code openssl pkcs12} make it. */
+        /** A binary store, as written by {@code keytool} and {@code openssl pkcs12}. */
         PKCS12,
-        /** Text blocks; a key store holds the private key (PKCS #8) and the chain of its certificate in one file. */
+        /** PEM text. A key store contains the PKCS #8 private key and its certificate chain in one file. */
         PEM
     }
 
-    /**
-     * Checks the values.
-     *
-     * @param file where it is
-     * @param format how it is written
-     * @param password opens it
-     */
+    /** Checks that no component is null. */
     public TlsStore {
         Objects.requireNonNull(file, "file");
         Objects.requireNonNull(format, "format");
@@ -36,23 +29,23 @@ public record TlsStore(Path file, Format format, Optional<Secret> password) {
     }
 
     /**
-     * A store without a password, whose format the file's name tells.
+     * Returns an unprotected store, inferring the format from the file extension.
      *
      * @param file ends with {@code .p12} or {@code .pfx}, or with {@code .pem}, {@code .crt} or {@code .cer}
      * @return the store
-     * @throws IllegalArgumentException if the name tells no format
+     * @throws IllegalArgumentException if the extension is unknown
      */
     public static TlsStore of(Path file) {
         return new TlsStore(file, formatOf(file), Optional.empty());
     }
 
     /**
-     * A store with a password, whose format the file's name tells.
+     * Returns a password-protected store, inferring the format from the file extension.
      *
      * @param file ends with {@code .p12} or {@code .pfx}, or with {@code .pem}, {@code .crt} or {@code .cer}
-     * @param password opens it
+     * @param password the password of the store or its private key
      * @return the store
-     * @throws IllegalArgumentException if the name tells no format
+     * @throws IllegalArgumentException if the extension is unknown
      */
     public static TlsStore of(Path file, Secret password) {
         return new TlsStore(file, formatOf(file), Optional.of(password));
@@ -67,6 +60,6 @@ public record TlsStore(Path file, Format format, Optional<Secret> password) {
             return Format.PEM;
         }
         throw new IllegalArgumentException("the name of a TLS file must end with .p12 or .pfx (PKCS12) or with .pem,"
-                + " .crt or .cer (PEM), or its format be given: file=" + file);
+                + " .crt or .cer (PEM), unless the format is specified: file=" + file);
     }
 }

@@ -1,24 +1,18 @@
 package io.tidemark.coordination;
 
-/** A key, a value or a transaction is above the {@link Limits}. Nothing was sent, and the connection is unharmed. */
+/**
+ * Thrown when a key, value or transaction exceeds the {@link Limits}. Nothing was applied; the connection remains
+ * usable.
+ */
 public class TooLargeException extends CoordinationException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what failed, where, and what to do
-     */
+    /** Creates an exception with the given message. */
     public TooLargeException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what failed, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with the given message and cause. */
     public TooLargeException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A transaction: conditional operations that are applied all together or not at all. Every operation has a
- * condition, so that a second sending can do no harm. Immutable; may be committed more than once.
+ * A list of conditional operations that are applied atomically. Every operation has a condition, so resending is safe.
+ * Immutable; may be committed more than once.
  */
 public final class Txn {
     private final List<TxnOp> ops;
@@ -17,20 +17,12 @@ public final class Txn {
         this.ops = List.copyOf(ops);
     }
 
-    /**
-     * Begins a transaction.
-     *
-     * @return an empty builder
-     */
+    /** Returns an empty builder. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /**
-     * The operations in the order in which they were added.
-     *
-     * @return at least one operation, unmodifiable
-     */
+    /** Returns the operations in insertion order, as a non-empty, unmodifiable list. */
     public List<TxnOp> ops() {
         return ops;
     }
@@ -40,14 +32,14 @@ public final class Txn {
         return "Txn" + ops;
     }
 
-    /** Collects operations. Not thread-safe. Values are copied. */
+    /** A builder of transactions. Values are copied. Not thread-safe. */
     public static final class Builder {
         private final List<TxnOp> ops = new ArrayList<>();
 
         private Builder() {}
 
         /**
-         * Adds a key that stays. Fails with {@link TxnResult.Kind#EXISTS} if the key holds a value.
+         * Creates a persistent key. Fails with {@link TxnResult.Kind#EXISTS} if the key has a value.
          *
          * @param key the key
          * @param value the bytes, may be empty
@@ -58,8 +50,8 @@ public final class Txn {
         }
 
         /**
-         * Adds a key that ends with a session. Fails with {@link TxnResult.Kind#EXISTS} if the key holds a value, and
-         * the whole call with {@link SessionExpiredException} if the session has ended; nothing is applied then.
+         * Creates a key that is deleted when the session ends. Fails with {@link TxnResult.Kind#EXISTS} if the key has
+         * a value. If the session has ended, the commit fails with {@link SessionExpiredException} and applies nothing.
          *
          * @param key the key
          * @param value the bytes, may be empty
@@ -98,7 +90,7 @@ public final class Txn {
         }
 
         /**
-         * Demands a version and changes nothing. Fails with {@link TxnResult.Kind#ABSENT} or
+         * Checks a key's version without writing. Fails with {@link TxnResult.Kind#ABSENT} or
          * {@link TxnResult.Kind#VERSION}.
          *
          * @param key the key
@@ -116,7 +108,7 @@ public final class Txn {
         }
 
         /**
-         * Checks the operations and makes the transaction.
+         * Validates the operations and builds the transaction.
          *
          * @return the transaction
          * @throws IllegalArgumentException if there is no operation, a key is used twice, a key is the root, or a key

@@ -3,15 +3,15 @@ package io.tidemark.coordination;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One operation of a {@link Txn}, as a back end reads it. Immutable. */
+/** One operation of a {@link Txn}. Immutable. */
 public final class TxnOp {
     private static final byte[] NO_VALUE = {};
 
-    /** What an operation does, and on which condition. */
+    /** The type of an operation. */
     public enum Kind {
-        /** Writes a new key that stays; the key must be absent. Has a value. */
+        /** Creates a persistent key, which must be absent. Has a value. */
         CREATE,
-        /** Writes a new key that ends with its session; the key must be absent. Has a value and a session. */
+        /** Creates an ephemeral key, which must be absent. Has a value and a session. */
         CREATE_EPHEMERAL,
         /**
          * Replaces the value; the version must match. An ephemeral key keeps its owner. Has a value and a version.
@@ -29,15 +29,6 @@ public final class TxnOp {
     private final @Nullable Version expected;
     private final @Nullable Session session;
 
-    /**
-     * Makes an operation; only the builder of {@link Txn} does.
-     *
-     * @param kind what it does
-     * @param key the key
-     * @param value the bytes to write, null if none; copied
-     * @param expected the version demanded, null if none
-     * @param session the owner, null if none
-     */
     TxnOp(Kind kind, Key key, byte @Nullable [] value, @Nullable Version expected, @Nullable Session session) {
         this.kind = kind;
         this.key = Objects.requireNonNull(key, "key");
@@ -46,29 +37,20 @@ public final class TxnOp {
         this.session = session;
     }
 
-    /**
-     * What the operation does.
-     *
-     * @return the kind
-     */
+    /** Returns the type of this operation. */
     public Kind kind() {
         return kind;
     }
 
-    /**
-     * The key it is about.
-     *
-     * @return the key
-     */
+    /** Returns the key. */
     public Key key() {
         return key;
     }
 
     /**
-     * The bytes to write.
+     * Returns a copy of the value to write, which may be empty.
      *
-     * @return a copy of the value, may be empty
-     * @throws IllegalStateException if this kind of operation writes none
+     * @throws IllegalStateException if this is a delete or a check
      */
     public byte[] value() {
         if (kind == Kind.DELETE || kind == Kind.CHECK) {
@@ -77,20 +59,15 @@ public final class TxnOp {
         return value.clone();
     }
 
-    /**
-     * The length of the value.
-     *
-     * @return its number of bytes, 0 if this kind of operation writes none
-     */
+    /** Returns the size of the value in bytes; 0 for a delete or a check. */
     public int valueSizeBytes() {
         return value.length;
     }
 
     /**
-     * The version that the key must have.
+     * Returns the version that the key must have.
      *
-     * @return the version
-     * @throws IllegalStateException if this kind of operation wants the key absent
+     * @throws IllegalStateException if this is a create
      */
     public Version expected() {
         if (expected == null) {
@@ -100,9 +77,8 @@ public final class TxnOp {
     }
 
     /**
-     * The session that is to own the key.
+     * Returns the session that will own the key.
      *
-     * @return the session
      * @throws IllegalStateException if this is not {@link Kind#CREATE_EPHEMERAL}
      */
     public Session session() {

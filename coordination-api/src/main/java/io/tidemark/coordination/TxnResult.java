@@ -2,25 +2,21 @@ package io.tidemark.coordination;
 
 import java.util.List;
 
-/** What became of a transaction that was decided by the service. */
+/** The result of a transaction: committed, or rejected because of a conflict. */
 public sealed interface TxnResult {
-    /** Why an operation did not apply. */
+    /** The reason for a conflict. */
     enum Kind {
         /** The key to create holds a value already. */
         EXISTS,
         /** The key to update, delete or check holds no value. */
         ABSENT,
-        /** The key has another version than the expected one. */
+        /** The key's version differs from the expected one. */
         VERSION,
         /** The key to create has keys below it, or a key above it holds a value. */
         NOT_A_LEAF
     }
 
-    /**
-     * Tells whether the transaction was applied.
-     *
-     * @return true for {@link Committed}
-     */
+    /** Returns whether the transaction was applied. */
     default boolean isCommitted() {
         return this instanceof Committed;
     }
@@ -34,19 +30,14 @@ public sealed interface TxnResult {
      *     of a delete or check; copied
      */
     record Committed(long revision, List<Version> versions) implements TxnResult {
-        /**
-         * Keeps a copy of the versions.
-         *
-         * @param revision the revision of the store
-         * @param versions one version for each operation
-         */
+        /** Copies the versions. */
         public Committed {
             versions = List.copyOf(versions);
         }
     }
 
     /**
-     * Nothing was applied. An expected outcome, thus a value and no exception.
+     * A condition failed and nothing was applied. Conflicts are expected, so they are not exceptions.
      *
      * @param opIndex index of the first operation whose condition did not hold
      * @param kind why it did not

@@ -1,11 +1,10 @@
 package io.tidemark.coordination;
 
 /**
- * The state of a key at one write. Opaque but for equality and for the order of the revisions.
+ * The version of a key. Opaque except for equality and the order of revisions.
  *
- * <p>Revisions are store-wide, grow with every transaction, and are equal for all writes of one transaction. Their
- * numbers belong to one store: they do not survive a restore from a backup, so they are no fencing token (use the
- * term of an election).
+ * <p>Revisions are store-wide, increase with every transaction, and are equal for all writes of one transaction. They
+ * do not survive a restore from a backup, so use an election term as a fencing token instead.
  *
  * @param createRevision revision of the transaction that created the key; the order of a queue
  * @param modRevision revision of the transaction that wrote the key last

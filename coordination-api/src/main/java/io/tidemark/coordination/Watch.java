@@ -6,14 +6,13 @@ import org.jspecify.annotations.Nullable;
 /** A running watch on a subtree, see {@link Coordination#watch}. */
 public interface Watch extends AutoCloseable {
     /**
-     * Completes when the first snapshot was delivered; fails if the watch was closed or refused before.
-     *
-     * @return the stage
+     * Returns a stage that completes after the first snapshot is delivered, or fails if the watch is closed or rejected
+     * first.
      */
     CompletionStage<@Nullable Void> ready();
 
     /**
-     * Ends the watch. No callback begins after this returns; one that runs on another thread may still end.
+     * Closes the watch. No callback starts after this returns, but one may still be running on another thread.
      * Idempotent.
      */
     @Override

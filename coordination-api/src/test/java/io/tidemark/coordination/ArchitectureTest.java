@@ -1,8 +1,10 @@
 package io.tidemark.coordination;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.callMethod;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -18,7 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What this module may know and call. There is no list of exceptions: the seam is a class, named in the rules. */
+/** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     @ArchTest
@@ -45,7 +47,7 @@ final class ArchitectureTest {
             .resideInAnyPackage("java..", "io.tidemark.coordination..", "org.jspecify..");
 
     @ArchTest
-    static final ArchRule CLOCKS_THREADS_AND_CHANCE_COME_FROM_THE_SEAM = noClasses()
+    static final ArchRule CLOCKS_THREADS_AND_RANDOMNESS_ONLY_IN_THE_SEAM = noClasses()
             .that()
             .doNotHaveFullyQualifiedName(SystemSeam.class.getName())
             .should(callMethod(System.class, "nanoTime"))
@@ -60,9 +62,9 @@ final class ArchitectureTest {
             .orShould()
             .callConstructor(Thread.class, Runnable.class, String.class);
 
-    // Case 30: a jump of the wall clock has no effect on those who never look at it.
+    // Case 30: wall clock jumps have no effect, because the wall clock is never read.
     @ArchTest
-    static final ArchRule NOBODY_LOOKS_AT_THE_WALL_CLOCK = noClasses()
+    static final ArchRule NO_WALL_CLOCK = noClasses()
             .should(callMethod(System.class, "currentTimeMillis"))
             .orShould(callMethod(Instant.class, "now"))
             .orShould()
@@ -83,13 +85,21 @@ final class ArchitectureTest {
             .areAssignableTo(FileChannel.class);
 
     @ArchTest
-    static final ArchRule NOBODY_SLEEPS_OR_EXITS = noClasses()
+    static final ArchRule NO_SLEEP_EXIT_OR_CONSOLE = noClasses()
             .should(callMethod(Thread.class, "sleep", long.class))
             .orShould(callMethod(System.class, "exit", int.class))
             .orShould()
             .accessField(System.class, "out")
             .orShould()
             .accessField(System.class, "err");
+
+    // The released API and SPI packages depend on each other. No other cycle is allowed.
+    @ArchTest
+    static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.tidemark.(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(
+                    resideInAPackage("io.tidemark.coordination"), resideInAPackage("io.tidemark.coordination.spi"));
 
     private ArchitectureTest() {}
 }

@@ -12,9 +12,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for conditions and results with a deadline; nothing here waits longer than needed. */
+/** Waits for conditions and results, with a deadline. */
 public final class Await {
-    /** How long a test waits for what must come; generous, because it is only used up when a test fails. */
+    /** Generous, because only a failing test reaches it. */
     public static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private static final long POLL_NS = Duration.ofMillis(1).toNanos();
@@ -26,7 +26,9 @@ public final class Await {
         until(what, condition, () -> LockSupport.parkNanos(POLL_NS));
     }
 
-    /** Waits until a condition holds, and lets time pass in a way of its own, such as by moving a virtual clock. */
+    /**
+     * Waits until a condition holds, running {@code passTime} between checks, for example to advance a virtual clock.
+     */
     public static void until(Supplier<String> what, BooleanSupplier condition, Runnable passTime) {
         long beganNs = System.nanoTime();
         while (!condition.getAsBoolean()) {

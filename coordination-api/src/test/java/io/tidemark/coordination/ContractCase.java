@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Words in which the cases of the contract are written. */
+/** Helper methods for the contract's test cases. */
 public interface ContractCase {
     /** The fixture of the running test. */
     CoordinationFixture fixture();

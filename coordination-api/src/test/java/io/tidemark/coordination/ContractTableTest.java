@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The table of the contract's cases in the documentation tells the truth. */
+/** Checks the documented table of contract cases against the tests. */
 class ContractTableTest {
     private static final int CASES = 59;
     private static final Pattern ROW = Pattern.compile("\\| (\\d+) \\| (.*) \\| (.*) \\|");

@@ -18,8 +18,8 @@ final class CoordinationConfigTest {
         String message = String.valueOf(
                 assertThrows(IllegalArgumentException.class, builder::build).getMessage());
         assertEquals(
-                "invalid coordination configuration: operationTimeout must lie between PT0.001S and PT1H:"
-                        + " operationTimeout=PT0S; connectTimeout must lie between PT0.001S and PT1H:"
+                "invalid coordination configuration: operationTimeout must be between PT0.001S and PT1H:"
+                        + " operationTimeout=PT0S; connectTimeout must be between PT0.001S and PT1H:"
                         + " connectTimeout=PT2H;"
                         + " clientName must have 1 to 64 characters: clientName= ",
                 message);
@@ -38,7 +38,7 @@ final class CoordinationConfigTest {
     }
 
     @Test
-    void shouldBringTheTimeToLiveIntoTheRange() {
+    void shouldClampTheTtl() {
         Limits limits = Limits.PORTABLE;
         assertEquals(limits.minTtl(), limits.clampTtl(Duration.ofNanos(1)));
         assertEquals(Duration.ofSeconds(6), limits.clampTtl(Duration.ofSeconds(6)));
@@ -48,7 +48,7 @@ final class CoordinationConfigTest {
     }
 
     @Test
-    void shouldRejectLimitsThatMakeNoSense() {
+    void shouldRejectInvalidLimits() {
         Duration second = Duration.ofSeconds(1);
         assertThrows(IllegalArgumentException.class, () -> new Limits(0, 1, 1, 1, second, second));
         assertThrows(IllegalArgumentException.class, () -> new Limits(1, 1, 1, 1, second, second.minusNanos(1)));

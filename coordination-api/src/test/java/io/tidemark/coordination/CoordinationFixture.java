@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a back end gives to {@link CoordinationContract}: clients of one service that is empty at first, and the
- * faults between them and the service. One fixture serves one test.
+ * Adapts a back end to {@link CoordinationContract}: opens clients of an initially empty service and injects faults.
+ * Each test gets its own fixture.
  */
 public interface CoordinationFixture extends AutoCloseable {
     /**
@@ -26,39 +26,33 @@ public interface CoordinationFixture extends AutoCloseable {
     /** Ends {@link #cutOff}. */
     void heal(Coordination client);
 
-    /** Has the service end a session at once, whatever its client says. */
+    /** Expires a session at the service immediately. */
     void expire(Session session);
 
-    /**
-     * Stops the service, or so many of its servers that the others have no majority: nobody reaches it until
-     * {@link #startService}. Its data stays.
-     */
+    /** Stops the service, or a majority of its servers, until {@link #startService}. Its data is kept. */
     void stopService();
 
     /** Ends {@link #stopService}. */
     void startService();
 
     /**
-     * Loses the request of the client's next commit: it never reaches the service. What else goes between them may get
-     * lost too, until {@link #cutOff} and {@link #heal}, which the case calls afterwards.
+     * Drops the request of the client's next commit. Other traffic may be dropped too, until the test calls {@link
+     * #cutOff} and {@link #heal}.
      */
     void dropNextRequest(Coordination client);
 
     /**
-     * Loses the answer to the client's next commit, which the service receives. What else the service sends may get
-     * lost too, until {@link #cutOff} and {@link #heal}, which the case calls afterwards.
+     * Drops the reply to the client's next commit. Other replies may be dropped too, until the test calls {@link
+     * #cutOff} and {@link #heal}.
      */
     void dropNextReply(Coordination client);
 
-    /**
-     * Has the service forget what changed up to now, as far as it keeps a history, so that a watch which missed
-     * something cannot catch up by it.
-     */
+    /** Discards the service's change history, if any, so that a watch cannot replay missed changes. */
     void compactHistory();
 
     /**
-     * Opens a client that may not write below {@code /guarded}, because its credentials are missing or wrong. Empty
-     * only for a back end that knows no users; that one must refuse a configuration with credentials.
+     * Opens a client that is not authorized to write below {@code /guarded}. Empty only for a back end without
+     * authentication, which must reject a configuration with credentials.
      */
     Optional<Coordination> openIntruder();
 

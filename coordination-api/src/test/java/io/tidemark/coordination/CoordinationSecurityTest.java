@@ -18,10 +18,10 @@ final class CoordinationSecurityTest {
     private static final String HIDDEN = "hush-77";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path write(String name, String text) throws Exception {
-        return Files.writeString(folder.resolve(name), text);
+        return Files.writeString(directory.resolve(name), text);
     }
 
     // The password is read at each use, so that it can be changed; neither is ever shown.
@@ -46,7 +46,7 @@ final class CoordinationSecurityTest {
         assertEquals(HIDDEN, credentials.password().reveal());
     }
 
-    // A file that is not as it should be may hold the password anywhere: nothing of it is shown.
+    // A malformed file may contain the password anywhere.
     @Test
     void shouldShowNothingOfAnUnusableFile() throws Exception {
         for (String text : new String[] {
@@ -66,10 +66,10 @@ final class CoordinationSecurityTest {
             assertFalse(shown.toString().contains(HIDDEN), shown.toString());
         }
         IllegalArgumentException missing =
-                assertThrows(IllegalArgumentException.class, () -> Credentials.file(folder.resolve("none")));
+                assertThrows(IllegalArgumentException.class, () -> Credentials.file(directory.resolve("none")));
         assertTrue(
                 String.valueOf(missing.getMessage())
-                        .contains(folder.resolve("none").toString()),
+                        .contains(directory.resolve("none").toString()),
                 missing.getMessage());
     }
 
@@ -78,9 +78,9 @@ final class CoordinationSecurityTest {
         write("credentials", "user=alice\npassword=" + HIDDEN + "\n");
         write("trust-password", HIDDEN);
         CoordinationSecurity security = CoordinationSecurity.from(Map.of(
-                "credentials.file", folder.resolve("credentials").toString(),
+                "credentials.file", directory.resolve("credentials").toString(),
                 "tls.trust.file", "ca.p12",
-                "tls.trust.password.file", folder.resolve("trust-password").toString(),
+                "tls.trust.password.file", directory.resolve("trust-password").toString(),
                 "tls.key.file", "own.pem",
                 "tls.verify.hostname", "false"));
         CoordinationConfig config =
@@ -116,7 +116,8 @@ final class CoordinationSecurityTest {
                 String.valueOf(rejected.getMessage()).contains("tls.verify.hostname must be true or false"),
                 rejected.getMessage());
         assertTrue(
-                String.valueOf(rejected.getMessage()).contains("credentials.file must be a path"), rejected.getMessage());
+                String.valueOf(rejected.getMessage()).contains("credentials.file must be a path"),
+                rejected.getMessage());
         assertThrows(
                 IllegalArgumentException.class,
                 () -> CoordinationSecurity.from(Map.of("tls", "false", "tls.key.file", "k.pem")));

@@ -58,7 +58,7 @@ interface ElectionContract extends ContractCase {
                 : LeaderElection.byQueue(client, ELECTION, TERM);
     }
 
-    // Case 53 and 55: the leader is cut off again and again; never two valid ones, and a successor in time.
+    // Cases 53 and 55: the leader is partitioned repeatedly.
     @ParameterizedTest
     @EnumSource
     default void shouldHaveOneLeaderAtATimeAndASuccessorInTime(LeaderElection.Mode mode) {
@@ -98,7 +98,7 @@ interface ElectionContract extends ContractCase {
         return awaitLeader(candidates);
     }
 
-    // Case 54: by one with each leadership, through resignations, new clients and new sessions.
+    // Case 54: across resignations, new clients and new sessions.
     @ParameterizedTest
     @EnumSource
     default void shouldRaiseTheTermByOne(LeaderElection.Mode mode) {
@@ -118,7 +118,6 @@ interface ElectionContract extends ContractCase {
         }
     }
 
-    // The key of the leader tells who leads.
     @ParameterizedTest
     @EnumSource
     default void shouldShowTheLeadersInfo(LeaderElection.Mode mode) {
@@ -154,7 +153,7 @@ interface ElectionContract extends ContractCase {
         assertTrue(second.elected.isCancelled());
         assertFalse(leadership.isValid(Duration.ZERO));
         awaitCandidates(mode, first.client, 1);
-        // Who resigned may stand again, in the same session.
+        // A leader that resigned can campaign again in the same session.
         CompletionStage<Leadership> again = election(mode, first.client).campaign(first.session, bytes("again"));
         awaitCandidates(mode, first.client, 2);
         third.session.close();
@@ -215,7 +214,6 @@ interface ElectionContract extends ContractCase {
         ContractCase.committed(next.client.commit(good));
     }
 
-    // A candidate whose session ends is told so.
     @ParameterizedTest
     @EnumSource
     default void shouldFailTheCampaignWithItsSession(LeaderElection.Mode mode) {

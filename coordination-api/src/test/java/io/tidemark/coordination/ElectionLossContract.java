@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Cases 53, 54 and 58 under many forced losses. */
+/** Cases 53, 54 and 58 under repeated session expiry. */
 interface ElectionLossContract extends ContractCase {
     /** For each of the two ways to elect: 200 in all. */
     int LOSSES = 100;

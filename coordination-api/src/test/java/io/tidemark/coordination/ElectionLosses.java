@@ -13,16 +13,15 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An election whose leaders lose their sessions again and again, because the service ends them whatever the leader
- * says. Such a leader learns that late, so its clock may still call it valid while the next one leads; what must hold
- * is that the service takes guarded writes of one leader only, the last. Not thread-safe.
+ * An election in which the service repeatedly expires the leader's session. A deposed leader may still consider itself
+ * valid, so the invariant is that only the latest leader's guarded writes commit. Not thread-safe.
  */
 final class ElectionLosses {
     private static final int CANDIDATES = 4;
     private static final Key ELECTION = Key.of("/losses");
     private static final Key TERM = Key.of("/losses_epoch");
 
-    private final ContractCase words;
+    private final ContractCase contract;
     private final LeaderElection.Mode mode;
     private final SplittableRandom random;
     private final List<Candidate> candidates = new ArrayList<>();
@@ -30,9 +29,9 @@ final class ElectionLosses {
     private long lastTerm;
     private int writes;
 
-    /** A client that stands again whenever its campaign or its leadership is over. */
+    /** A client that campaigns again whenever its campaign or leadership ends. */
     private final class Candidate {
-        private final Coordination client = words.openClient();
+        private final Coordination client = contract.openClient();
         private CompletableFuture<Session> session = new CompletableFuture<>();
         private CompletableFuture<Leadership> elected = new CompletableFuture<>();
 
@@ -42,7 +41,7 @@ final class ElectionLosses {
 
         void stand() {
             CompletableFuture<Session> opened =
-                    client.openSession(words.fixture().ttl()).toCompletableFuture();
+                    client.openSession(contract.fixture().ttl()).toCompletableFuture();
             session = opened;
             elected = opened.thenCompose(own -> election().campaign(own, ContractCase.bytes("who")));
         }
@@ -70,14 +69,12 @@ final class ElectionLosses {
         }
     }
 
-    /** Prepares an election. */
-    ElectionLosses(ContractCase words, LeaderElection.Mode mode, long seed) {
-        this.words = words;
+    ElectionLosses(ContractCase contract, LeaderElection.Mode mode, long seed) {
+        this.contract = contract;
         this.mode = mode;
         this.random = new SplittableRandom(seed);
     }
 
-    /** Has so many leaders lose their sessions. */
     void play(int losses) {
         for (int i = 0; i < CANDIDATES; i++) {
             candidates.add(new Candidate());
@@ -88,7 +85,7 @@ final class ElectionLosses {
             if (mayWrite(held)) {
                 checkFences(held);
                 expireAnother(leader);
-                words.fixture().expire(Await.value(leader.session));
+                contract.fixture().expire(Await.value(leader.session));
                 lost++;
             }
             deposed.add(held);
@@ -96,20 +93,20 @@ final class ElectionLosses {
         }
         Leadership last = awaitLeader().leadership().orElseThrow();
         for (Leadership old : deposed) {
-            words.until(() -> "the end of " + old, old.lost().toCompletableFuture()::isDone);
+            contract.until(() -> "the end of " + old, old.lost().toCompletableFuture()::isDone);
             assertFalse(old.isValid(Duration.ZERO), "valid after it was lost: " + old);
         }
         checkFences(last);
     }
 
     private Candidate awaitLeader() {
-        words.until(() -> "a leader after term " + lastTerm, () -> {
+        contract.until(() -> "a leader after term " + lastTerm, () -> {
             candidates.forEach(Candidate::standAgainIfFailed);
             return candidates.stream().anyMatch(Candidate::leadsAgain);
         });
         List<Candidate> leaders =
                 candidates.stream().filter(Candidate::leadsAgain).toList();
-        // A loaded machine may lose a session by itself; terms tell who came last.
+        // Under load a session may expire on its own, so the highest term identifies the leader.
         Candidate last = leaders.stream()
                 .max(Comparator.comparingLong(each -> term(each)))
                 .orElseThrow();
@@ -128,7 +125,7 @@ final class ElectionLosses {
         return candidate.leadership().orElseThrow().term();
     }
 
-    /** A leader that nobody has followed may write. One that may not has been followed already. */
+    /** A guarded write succeeds unless a successor has been elected. */
     private boolean mayWrite(Leadership current) {
         TxnResult result = guarded(current);
         if (!result.isCommitted()) {
@@ -150,15 +147,14 @@ final class ElectionLosses {
         }
     }
 
-    /** A write of anybody under the guard of a leadership. */
     private TxnResult guarded(Leadership held) {
         Key key = Key.of("/writes/" + ++writes);
         Coordination client = candidates.get(random.nextInt(CANDIDATES)).client;
         Txn txn = held.guard(Txn.builder()).create(key, new byte[0]).build();
-        return words.valueOnceReachable(() -> client.commit(txn));
+        return contract.valueOnceReachable(() -> client.commit(txn));
     }
 
-    /** Ends the session of one who waits, before the leader's, so that it cannot follow. */
+    /** Expires a waiting candidate before the leader, so that it cannot succeed it. */
     private void expireAnother(Candidate leader) {
         Candidate other = candidates.get(random.nextInt(CANDIDATES));
         boolean waits = other != leader
@@ -166,7 +162,7 @@ final class ElectionLosses {
                 && !other.session.isCompletedExceptionally()
                 && !other.elected.isDone();
         if (waits && random.nextInt(3) == 0) {
-            words.fixture().expire(Await.value(other.session));
+            contract.fixture().expire(Await.value(other.session));
         }
     }
 }

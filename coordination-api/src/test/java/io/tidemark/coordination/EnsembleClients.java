@@ -28,7 +28,7 @@ public final class EnsembleClients implements CoordinationFixture {
      * Prepares a case.
      *
      * @param ensemble the service, which stays open
-     * @param dir above all keys of the case, such as {@code /case-7}; nobody has used it
+     * @param dir above all keys of the case, such as {@code /case-7}; must be unused
      */
     public EnsembleClients(EnsembleFixture ensemble, String dir) {
         this.ensemble = ensemble;
@@ -66,7 +66,7 @@ public final class EnsembleClients implements CoordinationFixture {
     @Override
     public void cutOff(Coordination client) {
         if (losing.remove(client)) {
-            // A write that was not sent yet would rightly not count as lost.
+            // Wait for the write to be sent; an unsent write has a known outcome.
             Await.until(() -> "a request is lost", () -> lostRequestBytes(client) >= ensemble.requestBytesMin());
         }
         cutOff.add(client);
@@ -90,7 +90,7 @@ public final class EnsembleClients implements CoordinationFixture {
         ensemble.expire(session);
     }
 
-    // The leader and one more stand still, and connections break as they do when servers die.
+    // Pauses the leader and one follower, and drops connections as a crash would.
     @Override
     public void stopService() {
         int leader = ensemble.leader();

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What must hold on a service of three members when some of them fail: cases 25, 26, 28, 41, 45, 47, 53 and 58 of the
- * contract, whose faults need more than one server. A back end proves itself by one subclass.
+ * Member failures in a three-member service: contract cases 25, 26, 28, 41, 45, 47, 53 and 58. To test a back end,
+ * write a subclass.
  */
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -95,7 +95,7 @@ public abstract class EnsembleContract {
         }
     }
 
-    /** Creates a key, whatever becomes of single attempts. */
+    /** Creates a key, retrying until it exists. */
     private static void put(Coordination client, String path) {
         Txn txn = Txn.builder().create(Key.of(path), bytes("v")).build();
         TxnResult result = onceReachable(() -> client.commit(txn));
@@ -118,7 +118,7 @@ public abstract class EnsembleContract {
         assertTrue(onceReachable(() -> client.commit(txn)).isCommitted());
     }
 
-    // Cases 26 and 41: the leader of the service dies. Sessions, their keys and watches live on with another.
+    // Cases 26 and 41: sessions, ephemeral keys and watches survive a crash of the service's leader.
     @Test
     void shouldOutliveTheLeaderOfTheService() {
         Coordination client = openClient();
@@ -136,7 +136,7 @@ public abstract class EnsembleContract {
         assertTrue(get(client, "/w/mine").orElseThrow().isOwnedBy(session));
     }
 
-    // Case 45, CO-10: the leader stands still while another is elected, and wakes: it must not answer from the past.
+    // Case 45, CO-10: a leader that was paused during an election must not serve stale reads when it resumes.
     @Test
     void shouldNotReadThePastFromALeaderThatWasDeposed() {
         int deposed = fixture().leader();
@@ -153,7 +153,7 @@ public abstract class EnsembleContract {
         assertTrue(get(late, "/after").isPresent(), "a linearizable read showed the past");
     }
 
-    // Cases 25, 28 and 47: one member of three is left. It answers, but may decide nothing, and renews no session.
+    // Cases 25, 28 and 47: the one remaining member is reachable, but must not commit or renew sessions.
     @Test
     void shouldDecideNothingWithoutAMajority() {
         Coordination client = openClient();
@@ -209,7 +209,7 @@ public abstract class EnsembleContract {
         }
     }
 
-    // Case 26: the way to one member after the other is cut; the session moves, and is back with the first.
+    // Case 26: the members become unreachable in turn, and the session fails over.
     @Test
     void shouldMoveToTheMemberThatIsReachable() {
         Coordination client = openClient();
@@ -229,7 +229,7 @@ public abstract class EnsembleContract {
         assertTrue(get(client, "/mine").orElseThrow().isOwnedBy(session));
     }
 
-    // Cases 53 and 58, CO-11: the leader of ours is cut off while the leader of the service dies.
+    // Cases 53 and 58, CO-11: the elected client is partitioned while the service's leader crashes.
     @Test
     void shouldHaveOneLeaderWhileTheServiceElectsItsOwn() {
         Coordination first = openClient();

@@ -4,9 +4,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A service of three members, and the faults of single ones. What a back end on such a service gives to
- * {@link EnsembleContract}, and, through {@link EnsembleClients}, to {@link CoordinationContract}. One fixture serves
- * all cases of a class. {@link ServiceEnsemble} does most of it for servers in processes of their own.
+ * Adapts a three-member service to {@link EnsembleContract} and, through {@link EnsembleClients}, to {@link
+ * CoordinationContract}. Shared by all tests of a class. {@link ServiceEnsemble} implements most of it.
  */
 public interface EnsembleFixture extends AutoCloseable {
     /** The number of members. */
@@ -21,7 +20,7 @@ public interface EnsembleFixture extends AutoCloseable {
     /** Opens a client that knows one member only. The case closes it. */
     Coordination openClientOf(int member, String dir, CoordinationConfig.Builder config);
 
-    /** The ways of a client to its members, in their order; empty if it is not a client of this. */
+    /** Returns a client's proxies in member order; empty for an unknown client. */
     List<TcpProxy> proxies(Coordination client);
 
     /** Makes one member unreachable for a client of {@link #openClient}, until {@link #heal}. */
@@ -34,10 +33,10 @@ public interface EnsembleFixture extends AutoCloseable {
         proxies(client).forEach(TcpProxy::heal);
     }
 
-    /** Has the service end a session at once, whatever its client says. */
+    /** Expires a session at the service immediately. */
     void expire(Session session);
 
-    /** Has the service forget what changed up to now, as far as it keeps a history. */
+    /** Discards the service's change history, if any. */
     void compactHistory();
 
     /**
@@ -46,7 +45,7 @@ public interface EnsembleFixture extends AutoCloseable {
      */
     Coordination openIntruder(String dir);
 
-    /** More bytes than a client sends of itself in a moment, and not more than the request of a write has. */
+    /** Returns a byte count above the client's background traffic and at most the size of a write request. */
     int requestBytesMin();
 
     /** The member that leads the service now; waits until there is one. */
@@ -58,13 +57,13 @@ public interface EnsembleFixture extends AutoCloseable {
     /** Starts a member again, and waits until it serves. */
     void start(int member);
 
-    /** Lets a member stand still: its connections live, and it answers nobody. */
+    /** Pauses a member: its connections stay open, but it does not reply. */
     void pause(int member);
 
     /** Ends {@link #pause}. */
     void resume(int member);
 
-    /** Starts and resumes all members that need it, lets everybody in, and waits until the service serves. */
+    /** Restarts and resumes members as needed, lifts access restrictions, and waits until the service is available. */
     void repair();
 
     /** The shortest time to live that the service grants. */

@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Cases 28, 31, 32, 40, 41, 46 to 49, 51 and 52: what holds when the service, or the way to it, fails. */
+/** Cases 28, 31, 32, 40, 41, 46 to 49, 51 and 52: service and network failures. */
 interface FaultContract extends ContractCase {
     /** How often case 41 restarts the service. */
     int RESTARTS = 20;
 
-    // Case 28: the service is away for longer than the time to live; whatever it keeps, the session is over.
+    // Case 28: an outage longer than the TTL ends the session, even if the service retains it.
     @Test
     default void shouldNeverBeValidAfterALongOutage() {
         Coordination owner = openClient();
@@ -70,7 +70,7 @@ interface FaultContract extends ContractCase {
         assertTrue(entry(two, "/e").isOwnedBy(next));
     }
 
-    // Case 32: the process stands still for longer than the time to live, and its clock tells so on wake.
+    // Case 32: the process stalls for longer than the TTL.
     @Test
     default void shouldBeExpiredOnWakeBeforeAnythingSucceeds() {
         AtomicLong aheadNs = new AtomicLong();
@@ -89,7 +89,7 @@ interface FaultContract extends ContractCase {
         assertTrue(read(openClient(), "/e").isEmpty());
     }
 
-    // Case 40: what a watch missed cannot be had change by change any more.
+    // Case 40: the missed changes have been compacted.
     @Test
     default void shouldTakeANewSnapshotAfterAGap() {
         Coordination watcher = openClient();
@@ -128,15 +128,15 @@ interface FaultContract extends ContractCase {
         for (int i = 0; i < RESTARTS; i++) {
             String path = "/w/" + i;
             Txn before = Txn.builder().create(Key.of(path + "/a"), bytes("a")).build();
-            CompletionStage<TxnResult> underWay = writer.commit(before);
+            CompletionStage<TxnResult> inFlight = writer.commit(before);
             fixture().stopService();
             fixture().startService();
             valueOnceReachable(() -> writer.get(Key.of(path), ReadMode.LINEARIZABLE));
-            until(() -> "the end of a call", underWay.toCompletableFuture()::isDone);
-            if (!underWay.toCompletableFuture().isCompletedExceptionally()) {
+            until(() -> "the end of a call", inFlight.toCompletableFuture()::isDone);
+            if (!inFlight.toCompletableFuture().isCompletedExceptionally()) {
                 acknowledged.add(path + "/a");
             }
-            // Creating it is tried until it is there, whatever became of the attempts before.
+            // Retry until the key exists.
             Txn after = Txn.builder().create(Key.of(path + "/b"), bytes("b")).build();
             valueOnceReachable(() -> writer.commit(after));
             acknowledged.add(path + "/b");
@@ -165,7 +165,7 @@ interface FaultContract extends ContractCase {
                         .noneMatch(thread -> thread.getName().contains(name)));
     }
 
-    // Case 46: within one client the past does not come back.
+    // Case 46: reads are monotonic within one client.
     @Test
     default void shouldNotGoBackInLocalReads() {
         Coordination writer = openClient();
@@ -240,7 +240,7 @@ interface FaultContract extends ContractCase {
         Await.failure(OutcomeUnknownException.class, lost);
         fixture().heal(client);
         assertEquals(before, entry(other, "/a").version());
-        // The unmoved version settles nothing; a write of one's own does.
+        // An unchanged version proves nothing; only another write resolves the outcome.
         update(other, "/a", "3", before);
         valueOnceReachable(() -> client.get(Key.of("/a"), ReadMode.LINEARIZABLE));
         assertEquals("3", entry(other, "/a").valueText());

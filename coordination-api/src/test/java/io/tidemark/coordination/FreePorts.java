@@ -41,15 +41,15 @@ public final class FreePorts {
     }
 
     private static FreePorts claim() {
-        Path folder = Path.of(System.getProperty("java.io.tmpdir"));
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"));
         for (int block = 0; block < BLOCKS; block++) {
             int firstPort = FIRST_PORT + block * BLOCK_PORTS;
-            FileLock lock = tryLock(folder.resolve("tidemark-test-ports-" + firstPort + ".lock"));
+            FileLock lock = tryLock(directory.resolve("tidemark-test-ports-" + firstPort + ".lock"));
             if (lock != null) {
                 return new FreePorts(firstPort, lock);
             }
         }
-        throw new AssertionError("every block of ports is taken: folder=" + folder + ", blocks=" + BLOCKS);
+        throw new AssertionError("every block of ports is taken: directory=" + directory + ", blocks=" + BLOCKS);
     }
 
     private static @Nullable FileLock tryLock(Path file) {

@@ -17,11 +17,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What several clients did at the same time, and the check that there is one order of it that explains all results and
- * keeps to the order in which calls followed each other (linearizability). Revisions make the check simple: they say
- * in which order the writes were applied. Each other call is put at the earliest revision at which its result is right
- * and which is not below that of any call that had ended before it began; as this only ever moves later calls back, an
- * order exists if and only if this one does. Any thread adds; one checks at the end.
+ * Records concurrent calls and checks that they are linearizable. Revisions give the order of the writes. Every other
+ * call is placed at the earliest revision that explains its result and is not below that of any call that completed
+ * before it began. This greedy placement succeeds if and only if a valid order exists. Calls may be added from any
+ * thread.
  */
 final class History {
     private final AtomicLong clock = new AtomicLong();
@@ -29,10 +28,8 @@ final class History {
 
     /** A call between two moments. */
     sealed interface Call {
-        /** When it began. */
         long invoked();
 
-        /** When its result was known. */
         long returned();
     }
 

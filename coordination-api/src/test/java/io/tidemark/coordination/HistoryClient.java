@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One of several clients that do by chance what a {@link History} checks. Owned by one thread. */
+/** Makes random calls and records them in a {@link History}. Not thread-safe. */
 final class HistoryClient {
     private static final List<Key> KEYS = List.of(Key.of("/h/0"), Key.of("/h/1"), Key.of("/h/2"));
 
@@ -21,7 +21,6 @@ final class HistoryClient {
 
     private int values;
 
-    /** Makes a client that has done nothing. */
     HistoryClient(Coordination client, History history, SplittableRandom random, String name) {
         this.client = client;
         this.history = history;
@@ -29,7 +28,6 @@ final class HistoryClient {
         this.name = name;
     }
 
-    /** Does so many calls, one after the other. */
     void call(int count) {
         for (int i = 0; i < count; i++) {
             Key key = KEYS.get(random.nextInt(KEYS.size()));

@@ -7,12 +7,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Case 59: what several clients do at the same time is as if it had been done one after the other. */
+/** Case 59: concurrent calls are linearizable. */
 interface HistoryContract extends ContractCase {
     int HISTORY_CLIENTS = 3;
     int HISTORY_CALLS = 120;
 
-    // Case 59: reads, creations, updates, deletions and transactions over the same few keys, by chance.
+    // Case 59: random operations on a few shared keys.
     @Test
     default void shouldBeLinearizable() {
         long seed = Long.getLong("tidemark.seed", 59);

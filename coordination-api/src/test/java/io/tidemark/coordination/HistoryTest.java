@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The check of histories must see what is wrong, or it proves nothing. */
+/** Verifies that the linearizability checker detects violations. */
 final class HistoryTest {
     private static final Key KEY = Key.of("/h/0");
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
@@ -48,7 +48,7 @@ final class HistoryTest {
     }
 
     @Test
-    void shouldRejectAReadOfThePast() {
+    void shouldRejectAStaleRead() {
         History stale = history(create(1, 2), update(3, 4, FIRST), new History.Read(5, 6, KEY, Optional.of(FIRST)));
         assertThrows(AssertionError.class, () -> stale.check(true));
         History absent = history(create(1, 2), new History.Read(3, 4, KEY, Optional.empty()));

@@ -11,20 +11,17 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/**
- * What a client costs while nobody uses it. For back ends on the clock of the machine; on a virtual one there is
- * nothing to measure.
- */
+/** Checks the CPU use of an idle client. Only for back ends that run on the system clock. */
 public interface IdleContract extends ContractCase {
-    /** Of one core, with the service there. */
+    /** Fraction of one core while connected. */
     double IDLE_SHARE_MAX = 0.02;
-    /** Of one core, while the client tries to reach the service. */
+    /** Fraction of one core while reconnecting. */
     double ALONE_SHARE_MAX = 0.05;
 
     Duration MEASURED = Duration.ofSeconds(3);
 
-    // An idle client with a session and a watch, then the same while the service is away (CO-07): it hardly computes.
-    // The time on a core is measured, which does not depend on what else runs.
+    // A client with a session and a watch, first connected and then during an outage (CO-07). Measures CPU time, which
+    // is independent of machine load.
     @Test
     default void shouldRestWhileNothingHappens() {
         String name = "idle-" + Long.toHexString(System.identityHashCode(fixture()));

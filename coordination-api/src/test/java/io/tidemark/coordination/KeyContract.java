@@ -175,7 +175,7 @@ interface KeyContract extends ContractCase {
         assertEquals(List.of("/small"), paths(list(client, "/")));
     }
 
-    // Case 6: nobody may offer less than what Txn.Builder lets through.
+    // Case 6: a back end must accept everything that Txn.Builder does.
     @Test
     default void shouldOfferThePortableLimits() {
         Limits limits = openClient().limits();

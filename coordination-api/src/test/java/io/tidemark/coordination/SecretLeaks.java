@@ -43,7 +43,7 @@ public final class SecretLeaks implements AutoCloseable {
         this.secrets = secrets;
     }
 
-    /** Begins to read along, until it is closed. */
+    /** Captures log output until closed. */
     public static SecretLeaks watch(String... secrets) {
         SecretLeaks reader = new SecretLeaks(List.of(secrets));
         reader.begin();

@@ -15,12 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Credentials and TLS: what they take, and that no secret is ever seen in a text. */
+/** Validation of credentials and TLS settings, and redaction of secrets. */
 final class SecurityConfigTest {
     private static final String HIDDEN = "hush-Ünique-91";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static String everything(Throwable thrown) {
         StringWriter text = new StringWriter();
@@ -31,7 +31,7 @@ final class SecurityConfigTest {
     // The texts of everything that carries a secret, down to the whole configuration.
     @Test
     void shouldHideSecretsInAllTexts() throws Exception {
-        Path file = Files.writeString(folder.resolve("password"), HIDDEN);
+        Path file = Files.writeString(directory.resolve("password"), HIDDEN);
         for (Secret secret : new Secret[] {Secret.of(HIDDEN), Secret.from(() -> HIDDEN), Secret.file(file)}) {
             assertEquals(HIDDEN, secret.reveal());
             TlsStore store = TlsStore.of(Path.of("key.p12"), secret);
@@ -52,7 +52,7 @@ final class SecurityConfigTest {
         });
         CoordinationException thrown = assertThrows(CoordinationException.class, failing::reveal);
         assertEquals(
-                "a secret cannot be read: supplier, thrown=java.lang.IllegalStateException; see to the source of the"
+                "a secret cannot be read: supplier, thrown=java.lang.IllegalStateException; check the source of the"
                         + " secret",
                 thrown.getMessage());
         assertFalse(everything(thrown).contains(HIDDEN));
@@ -61,7 +61,7 @@ final class SecurityConfigTest {
                 IllegalArgumentException.class, () -> Credentials.password("alice:" + HIDDEN, Secret.of(HIDDEN)));
         assertFalse(everything(pair).contains(HIDDEN));
 
-        Path longFile = Files.writeString(folder.resolve("long"), HIDDEN.repeat(Secret.FILE_SIZE_BYTES_MAX));
+        Path longFile = Files.writeString(directory.resolve("long"), HIDDEN.repeat(Secret.FILE_SIZE_BYTES_MAX));
         CoordinationException tooLong = assertThrows(CoordinationException.class, Secret.file(longFile)::reveal);
         assertFalse(everything(tooLong).contains(HIDDEN));
     }
@@ -69,7 +69,7 @@ final class SecurityConfigTest {
     // A file is read at each use, and a line end behind the password does not count.
     @Test
     void shouldReadTheFileAgain() throws Exception {
-        Path file = Files.writeString(folder.resolve("password"), "first\r\n");
+        Path file = Files.writeString(directory.resolve("password"), "first\r\n");
         Secret secret = Secret.file(file);
         assertEquals("first", secret.reveal());
         Files.writeString(file, " second ");
@@ -77,7 +77,8 @@ final class SecurityConfigTest {
         Files.writeString(file, "\n");
         CoordinationException empty = assertThrows(CoordinationException.class, secret::reveal);
         assertEquals(
-                "a secret is empty: file=" + file.toAbsolutePath() + "; give one or leave it out", empty.getMessage());
+                "a secret is empty: file=" + file.toAbsolutePath() + "; provide a value or omit the secret",
+                empty.getMessage());
         Files.delete(file);
         CoordinationException gone = assertThrows(CoordinationException.class, secret::reveal);
         assertEquals(
@@ -88,7 +89,7 @@ final class SecurityConfigTest {
 
     @Test
     void shouldReadAFileOfTheLargestSize() throws Exception {
-        Path file = Files.writeString(folder.resolve("password"), "p".repeat(Secret.FILE_SIZE_BYTES_MAX));
+        Path file = Files.writeString(directory.resolve("password"), "p".repeat(Secret.FILE_SIZE_BYTES_MAX));
         assertEquals(Secret.FILE_SIZE_BYTES_MAX, Secret.file(file).reveal().length());
     }
 
@@ -111,13 +112,13 @@ final class SecurityConfigTest {
         IllegalArgumentException unknown =
                 assertThrows(IllegalArgumentException.class, () -> TlsStore.of(Path.of("ca.jks")));
         assertEquals(
-                "the name of a TLS file must end with .p12 or .pfx (PKCS12) or with .pem, .crt or .cer (PEM),"
-                        + " or its format be given: file=ca.jks",
+                "the name of a TLS file must end with .p12 or .pfx (PKCS12) or with .pem, .crt or "
+                        + ".cer (PEM), unless the format is specified: file=ca.jks",
                 unknown.getMessage());
     }
 
     @Test
-    void shouldRejectWhatMakesNoSense() {
+    void shouldRejectInvalidSecuritySettings() {
         assertThrows(IllegalArgumentException.class, () -> Secret.of(""));
         assertThrows(IllegalArgumentException.class, () -> Credentials.password(" ", Secret.of("x")));
         assertThrows(IllegalArgumentException.class, () -> Credentials.password("a\nb", Secret.of("x")));

@@ -17,13 +17,13 @@ public abstract class ServiceMember implements AutoCloseable {
     /** Starts the process and does not wait. */
     public abstract void launch();
 
-    /** The port for clients, the same for the whole life. */
+    /** Returns the client port, which is stable across restarts. */
     public abstract int port();
 
-    /** Whether it serves now, by its own word; a member only if its ensemble has a leader. */
+    /** Returns whether the server reports that it is serving. An ensemble member needs a leader for that. */
     protected abstract boolean serves();
 
-    /** Whether it leads its ensemble, by its own word. */
+    /** Returns whether the server reports that it is the leader. */
     public abstract boolean isLeader();
 
     /** Runs a program whose output is appended to a log. */
@@ -72,7 +72,7 @@ public abstract class ServiceMember implements AutoCloseable {
         }
     }
 
-    /** Lets it stand still: its connections live, and it answers nobody. */
+    /** Pauses the server: its connections stay open, but it does not reply. */
     public final void pause() {
         requireRunning().pause();
     }

@@ -92,7 +92,7 @@ public final class ServiceProcess implements AutoCloseable {
         }
     }
 
-    /** Ends the process as SIGKILL does, also while it stands still. Nothing happens if it does not run. */
+    /** Kills the process with SIGKILL, even if it is paused. Does nothing if it is not running. */
     public void kill() {
         Process running = process;
         process = null;
@@ -112,7 +112,7 @@ public final class ServiceProcess implements AutoCloseable {
         }
     }
 
-    /** Lets the process stand still as SIGSTOP does: its connections live, and nobody answers. */
+    /** Pauses the process with SIGSTOP: its connections stay open, but it does not reply. */
     public void pause() {
         signal("-STOP");
     }

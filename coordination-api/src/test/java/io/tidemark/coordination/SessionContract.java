@@ -23,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Cases 21 to 27, 29, 45 and 50: sessions, and what else a client promises over its life. */
+/** Cases 21 to 27, 29, 45 and 50: sessions and the client lifecycle. */
 interface SessionContract extends ContractCase {
     // Case 21.
     @Test
@@ -141,7 +141,7 @@ interface SessionContract extends ContractCase {
         assertEquals(Session.State.EXPIRED, Await.value(session.terminated()));
         until(() -> "the last state: " + states, () -> states.contains(Session.State.EXPIRED));
         assertEquals(Session.State.EXPIRED, states.get(states.size() - 1));
-        // Each callback comes in its own time: the others may be told before this one.
+        // Callbacks are not ordered, so this one may run last.
         until(() -> "terminations: " + terminations, () -> terminations.get() > 0);
         assertEquals(1, states.stream().filter(Session.State::isFinal).count());
         assertEquals(1, terminations.get());
@@ -161,7 +161,7 @@ interface SessionContract extends ContractCase {
         assertEquals(List.of(Session.State.CONNECTED, Session.State.CLOSED), states);
     }
 
-    // Case 25: whoever sees the key gone can be sure that its owner has stopped.
+    // Case 25: a client that sees the key deleted can rely on its owner having stopped.
     @Test
     default void shouldBeInvalidBeforeOthersSeeItsKeysGone() {
         Coordination owner = openClient();
@@ -208,7 +208,7 @@ interface SessionContract extends ContractCase {
         assertEquals(List.of(Session.State.CONNECTED, Session.State.SUSPENDED, Session.State.CONNECTED), states);
         assertTrue(session.isValid(Duration.ZERO));
         assertEquals(version, entry(other, "/e").version());
-        // And it lives on by renewals: longer than one time to live.
+        // Renewals keep the session alive beyond one TTL.
         long beganNs = fixture().nowNs();
         until(
                 () -> "time to pass",

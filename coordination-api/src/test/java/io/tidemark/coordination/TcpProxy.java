@@ -11,10 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Stands between a client and a server on this machine, and can cut the connections, or hold back or lose what is sent
- * while the connections look alive.
- */
+/** A loopback TCP proxy that can close connections, or delay or drop their traffic while they stay open. */
 public final class TcpProxy implements AutoCloseable {
     private static final int CHUNK_BYTES = 64 * 1024;
 
@@ -49,7 +46,7 @@ public final class TcpProxy implements AutoCloseable {
         return acceptor.getLocalPort();
     }
 
-    /** Cuts all connections and lets no new one live, until {@link #heal}. */
+    /** Closes all current and new connections until {@link #heal}. */
     public void cut() {
         refusing = true;
         closeAll();
@@ -76,7 +73,7 @@ public final class TcpProxy implements AutoCloseable {
         return lostRequestBytes.get();
     }
 
-    /** Ends all disturbances; what was held back goes through on connections that still stand. */
+    /** Clears all faults. Delayed traffic is delivered on connections that are still open. */
     public void heal() {
         refusing = false;
         losingRequests = false;
@@ -118,7 +115,7 @@ public final class TcpProxy implements AutoCloseable {
             throw unreachable;
         }
         sockets.add(server);
-        // Small messages go to and fro: without this each waits for the acknowledgement of the one before.
+        // Nagle's algorithm would delay each small message.
         client.setTcpNoDelay(true);
         server.setTcpNoDelay(true);
         run("requests", () -> pump(client, server, requests));

@@ -296,14 +296,14 @@ interface WatchContract extends ContractCase {
     default void shouldLetACallbackWaitForACall() {
         Coordination client = openClient();
         createKey(client, "/w/a", "1");
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        CompletableFuture<Boolean> reply = new CompletableFuture<>();
         Watch watch = client.watch(Key.of("/w"), new WatchView() {
             @Override
             public void onSnapshot(Listing state) {
-                answer.complete(read(client, "/w/a").isPresent());
+                reply.complete(read(client, "/w/a").isPresent());
             }
         });
-        assertTrue(Await.value(answer));
+        assertTrue(Await.value(reply));
         watch.close();
     }
 

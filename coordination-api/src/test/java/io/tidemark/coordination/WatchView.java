@@ -82,10 +82,10 @@ public class WatchView implements WatchListener {
         }
     }
 
-    /** What is known now, by path. Throws if a promise was broken. */
+    /** Returns the current values by path. Throws if the watch violated its contract. */
     public synchronized Map<String, String> values() {
         if (!faults.isEmpty()) {
-            throw new AssertionError("the watch broke a promise: " + faults);
+            throw new AssertionError("the watch violated its contract: " + faults);
         }
         Map<String, String> values = new TreeMap<>();
         entries.forEach((key, entry) -> values.put(key.path(), entry.valueText()));

@@ -58,7 +58,8 @@ class LocalDirectoryTest {
             BrokerStartException rejected =
                     assertThrows(BrokerStartException.class, () -> Broker.start(config(2, "other")));
             assertTrue(
-                    String.valueOf(rejected.getMessage()).startsWith("the folder of a local: store is in use: folder="),
+                    String.valueOf(rejected.getMessage())
+                            .startsWith("the directory of a local: store is in use: directory="),
                     rejected.getMessage());
             assertFalse(broker.address().isEmpty());
         }

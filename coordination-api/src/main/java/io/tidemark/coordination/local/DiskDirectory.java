@@ -10,44 +10,39 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** A folder on the machine's disk. Avoids file channels that an interrupt would close. */
+/** A directory on the real file system. Avoids file channels that an interrupt would close. */
 final class DiskDirectory implements StoreDirectory {
     private static final String LOCK_FILE = "coordination.lock";
 
-    private final Path folder;
+    private final Path directory;
     private @Nullable LockFile lock;
 
-    /**
-     * Names a folder; nothing is touched yet.
-     *
-     * @param folder where it is
-     */
-    DiskDirectory(Path folder) {
-        this.folder = folder.toAbsolutePath().normalize();
+    DiskDirectory(Path directory) {
+        this.directory = directory.toAbsolutePath().normalize();
     }
 
     @Override
     public String path() {
-        return folder.toString();
+        return directory.toString();
     }
 
     @Override
     public boolean tryLock() throws IOException {
-        if (!Files.isDirectory(folder)) {
-            Files.createDirectories(folder);
-            Path parent = folder.getParent();
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory);
+            Path parent = directory.getParent();
             if (parent != null) {
                 forceDirectory(parent);
             }
         }
-        lock = LockFile.tryLock(folder.resolve(LOCK_FILE));
+        lock = LockFile.tryLock(directory.resolve(LOCK_FILE));
         return lock != null;
     }
 
     @Override
     public byte @Nullable [] read(String name) throws IOException {
         try {
-            return Files.readAllBytes(folder.resolve(name));
+            return Files.readAllBytes(directory.resolve(name));
         } catch (NoSuchFileException absent) {
             return null;
         }
@@ -55,21 +50,21 @@ final class DiskDirectory implements StoreDirectory {
 
     @Override
     public Output create(String name) throws IOException {
-        return new DiskOutput(new FileOutputStream(folder.resolve(name).toFile()));
+        return new DiskOutput(new FileOutputStream(directory.resolve(name).toFile()));
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
         Files.move(
-                folder.resolve(from),
-                folder.resolve(to),
+                directory.resolve(from),
+                directory.resolve(to),
                 StandardCopyOption.ATOMIC_MOVE,
                 StandardCopyOption.REPLACE_EXISTING);
     }
 
     @Override
     public void force() throws IOException {
-        forceDirectory(folder);
+        forceDirectory(directory);
     }
 
     private static void forceDirectory(Path which) throws IOException {
@@ -83,16 +78,11 @@ final class DiskDirectory implements StoreDirectory {
         LockFile held = lock;
         lock = null;
         if (held != null) {
-            // The lock file stays: who removed it could remove the one that another process has just locked.
+            // Keep the lock file: another process may already have locked it.
             held.close();
         }
     }
 
-    /**
-     * A file on the disk.
-     *
-     * @param stream positioned at its end
-     */
     private record DiskOutput(FileOutputStream stream) implements Output {
         @Override
         public void write(byte[] bytes) throws IOException {

@@ -12,22 +12,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable form of a store: one file that begins with a snapshot and grows by a frame for each group of commits.
- * When it has grown enough, and at each opening, a new file is written beside it, forced, and renamed over it; so the
- * file of that name is whole at all times but for its last frame. Not usable after a failure. One thread at a time.
+ * The file of a durable store: a snapshot followed by one frame per group of commits. On opening, and when it grows too
+ * large, a new file is written, fsynced and renamed over it, so only the last frame can ever be incomplete. Unusable
+ * after a failure. Not thread-safe.
  */
 final class Journal implements AutoCloseable {
-    /** The file in the folder. */
     static final String FILE = "coordination.journal";
-    /** The next one while it is written; worth nothing when found at the opening. */
+    /** The temporary file of a compaction; ignored on opening. */
     static final String NEXT_FILE = "coordination.journal.next";
 
-    /** A snapshot is written in frames of about this size. */
     private static final int SNAPSHOT_FRAME_SIZE_BYTES = 256 * 1024;
-    /** The file may grow to this many times its snapshot. */
+    /** The maximum ratio of file size to snapshot size. */
     private static final int GROWTH_MAX = 4;
 
-    private final StoreDirectory folder;
+    private final StoreDirectory directory;
     private final long compactionSizeBytes;
     private JournalReader.Recovered recovered = new JournalReader.Recovered(new TreeMap<>(), 0, 0);
     private StoreDirectory.@Nullable Output output;
@@ -35,22 +33,17 @@ final class Journal implements AutoCloseable {
     private long sizeBytes;
     private long snapshotSizeBytes;
 
-    private Journal(StoreDirectory folder, long compactionSizeBytes) {
-        this.folder = folder;
+    private Journal(StoreDirectory directory, long compactionSizeBytes) {
+        this.directory = directory;
         this.compactionSizeBytes = compactionSizeBytes;
     }
 
     /**
-     * Opens the journal in a folder, or begins one. The sessions of the last process end with that, which raises the
-     * revision by one.
-     *
-     * @param folder the folder; closed here if this fails
-     * @param compactionSizeBytes the file may grow to this size at least
-     * @return the journal
-     * @throws CoordinationException if the folder is in use, damaged, or cannot be read or written
+     * Opens or creates the journal, closing the directory on failure. The previous process's sessions end, which
+     * increments the revision. The file is not compacted below {@code compactionSizeBytes}.
      */
-    static Journal open(StoreDirectory folder, long compactionSizeBytes) {
-        Journal journal = new Journal(folder, compactionSizeBytes);
+    static Journal open(StoreDirectory directory, long compactionSizeBytes) {
+        Journal journal = new Journal(directory, compactionSizeBytes);
         try {
             journal.begin();
             return journal;
@@ -60,21 +53,21 @@ final class Journal implements AutoCloseable {
         } catch (IOException failed) {
             journal.closeAfter(failed);
             throw new CoordinationException(
-                    "the folder of a local: store cannot be opened: folder=" + folder.path() + ", reason=" + failed
-                            + "; check that it is a folder which this process may write, and has space",
+                    "cannot open the directory of a local: store: directory=" + directory.path() + ", reason=" + failed
+                            + "; check that it is a writable directory with free space",
                     failed);
         }
     }
 
     private void begin() throws IOException {
-        if (!folder.tryLock()) {
-            throw new CoordinationException("the folder of a local: store is in use: folder=" + folder.path()
-                    + "; only one process may have it open: end the other one, give this one a folder of its own,"
-                    + " or use a coordination server for several");
+        if (!directory.tryLock()) {
+            throw new CoordinationException("the directory of a local: store is in use: directory=" + directory.path()
+                    + "; only one process may have it open: stop the other one, choose another directory, "
+                    + "or use a coordination server");
         }
-        byte[] content = folder.read(FILE);
+        byte[] content = directory.read(FILE);
         JournalReader.Recovered found =
-                content == null ? recovered : JournalReader.read(folder.path() + "/" + FILE, content);
+                content == null ? recovered : JournalReader.read(directory.path() + "/" + FILE, content);
         recovered = new JournalReader.Recovered(found.entries(), found.revision() + 1, found.openings() + 1);
         compact(recovered.revision(), recovered.entries().values());
     }
@@ -87,45 +80,23 @@ final class Journal implements AutoCloseable {
         }
     }
 
-    /**
-     * What the journal held, after the end of the sessions of the last process.
-     *
-     * @return the state to begin with
-     */
     JournalReader.Recovered recovered() {
         return recovered;
     }
 
-    /**
-     * Makes changes durable.
-     *
-     * @param revision the revision of the store with them
-     * @param changes in order; those of ephemeral keys may be among them
-     * @throws IOException if it is not certain that they are durable
-     */
+    /** Appends and fsyncs the changes, skipping ephemeral entries. After an exception their durability is unknown. */
     void append(long revision, Collection<Change> changes) throws IOException {
         write(requireOutput(), JournalFrame.Kind.COMMITS, revision, changes);
         requireOutput().force();
     }
 
-    /**
-     * Tells whether the file has grown enough to be written anew.
-     *
-     * @return true if so
-     */
     boolean isCompactionDue() {
         return sizeBytes > Math.max(compactionSizeBytes, GROWTH_MAX * snapshotSizeBytes);
     }
 
-    /**
-     * Begins a new file with the whole store, which makes all of it durable.
-     *
-     * @param revision the revision of the store
-     * @param entries the store; ephemeral keys may be among them
-     * @throws IOException if it is not certain that it is durable
-     */
+    /** Durably replaces the file with a snapshot of the persistent entries. */
     void compact(long revision, Collection<Entry> entries) throws IOException {
-        StoreDirectory.Output next = folder.create(NEXT_FILE);
+        StoreDirectory.Output next = directory.create(NEXT_FILE);
         StoreDirectory.Output last = output;
         output = next;
         if (last != null) {
@@ -148,8 +119,8 @@ final class Journal implements AutoCloseable {
         }
         write(next, JournalFrame.Kind.SNAPSHOT_END, revision, part);
         next.force();
-        folder.rename(NEXT_FILE, FILE);
-        folder.force();
+        directory.rename(NEXT_FILE, FILE);
+        directory.force();
         snapshotSizeBytes = sizeBytes;
     }
 
@@ -176,12 +147,11 @@ final class Journal implements AutoCloseable {
     private StoreDirectory.Output requireOutput() {
         StoreDirectory.Output current = output;
         if (current == null) {
-            throw new IllegalStateException("the journal is closed: folder=" + folder.path());
+            throw new IllegalStateException("the journal is closed: directory=" + directory.path());
         }
         return current;
     }
 
-    /** Closes the file and gives the folder up; what was not appended is not saved. */
     @Override
     public void close() throws IOException {
         StoreDirectory.Output last = output;
@@ -191,7 +161,7 @@ final class Journal implements AutoCloseable {
                 last.close();
             }
         } finally {
-            folder.close();
+            directory.close();
         }
     }
 }

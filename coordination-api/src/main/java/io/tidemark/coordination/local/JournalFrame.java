@@ -13,34 +13,28 @@ import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /**
- * One step of a journal: changes that became durable together. Immutable. All numbers are big-endian:
- *
+ * A group of changes that became durable together. Immutable. All numbers are big-endian:
  * <pre>
  * file:    long FILE_MAGIC, then frames
- * frame:   int FRAME_MAGIC | int payloadSize | long number | int payloadCrc | int headerCrc (of the 20 bytes before)
+ * frame:   int FRAME_MAGIC | int payloadSize | long number | int payloadCrc | int headerCrc (of the first 20 bytes)
  * payload: byte kind (0, 1, 2) | long revision | int openings | int changeCount | changes
- * change:  byte PUT (1)    | short keySize | key | long createRevision | long modRevision | int valueSize | value
+ * change:  byte PUT (1) | short keySize | key | long createRevision | long modRevision | int valueSize | value
  *          byte DELETE (2) | short keySize | key
  * </pre>
  *
- * The first frames of a file, SNAPSHOT, hold the whole store, the last of them with the kind SNAPSHOT_END; the file
- * gets its name only after all of them were forced. COMMITS frames follow, each begun only after the one before was
- * forced. Ephemeral keys are left out: they end with the process.
+ * <p>A file starts with the whole store in SNAPSHOT frames, the last of which is SNAPSHOT_END, and is renamed into
+ * place only after they are fsynced. COMMITS frames follow, each written only after the previous one is fsynced.
+ * Ephemeral keys are omitted.
  *
- * @param kind what the frame is part of
- * @param number counts the frames of a file from 0
- * @param revision the revision of the store with this frame
- * @param openings how often the store was opened up to now
- * @param changes the states of keys, in order
+ * @param number the index of the frame in its file, from 0
+ * @param revision the store revision after this frame
+ * @param openings the number of times the store has been opened
  */
 record JournalFrame(Kind kind, long number, long revision, int openings, List<Change> changes) {
-    /** What a frame is part of. */
+    /** The frame type. */
     enum Kind {
-        /** The state of the store when the file was begun. */
         SNAPSHOT((byte) 0),
-        /** The last part of that. */
         SNAPSHOT_END((byte) 1),
-        /** What was committed since. */
         COMMITS((byte) 2);
 
         private final byte code;
@@ -59,47 +53,26 @@ record JournalFrame(Kind kind, long number, long revision, int openings, List<Ch
         }
     }
 
-    /** Begins every file; the last byte is the version of the format. */
+    /** The last byte is the format version. */
     static final long FILE_MAGIC = 0x546d436f6f726401L;
-    /** The size of the file's own header. */
+
     static final int FILE_HEADER_SIZE_BYTES = Long.BYTES;
-    /** Begins every frame. */
     static final int FRAME_MAGIC = 0x7ec0face;
-    /** The size of what stands before a payload. */
     static final int HEADER_SIZE_BYTES = 24;
 
-    /** Where the header has the size of the payload. */
     static final int PAYLOAD_SIZE_OFFSET = 4;
-    /** Where the header has the number of the frame. */
     static final int NUMBER_OFFSET = 8;
-    /** Where the header has the checksum of the payload. */
     static final int PAYLOAD_CRC_OFFSET = 16;
-    /** Where the header has the checksum of what stands before it. */
     static final int HEADER_CRC_OFFSET = 20;
 
     private static final int PAYLOAD_FIXED_SIZE_BYTES = 17;
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
 
-    /**
-     * Keeps the changes as they are.
-     *
-     * @param kind what the frame is part of
-     * @param number counts the frames of a file
-     * @param revision the revision of the store
-     * @param openings how often the store was opened
-     * @param changes the states of keys
-     */
     JournalFrame {
         changes = List.copyOf(changes);
     }
 
-    /**
-     * How many bytes a change takes in a payload.
-     *
-     * @param change the change
-     * @return the number of bytes
-     */
     static int sizeBytes(Change change) {
         int head = 1 + Short.BYTES + change.key().sizeBytes();
         return change instanceof Change.Put put
@@ -107,11 +80,6 @@ record JournalFrame(Kind kind, long number, long revision, int openings, List<Ch
                 : head;
     }
 
-    /**
-     * Writes the frame with its checksums.
-     *
-     * @return header and payload
-     */
     byte[] encode() {
         int payloadSize = PAYLOAD_FIXED_SIZE_BYTES;
         for (Change change : changes) {
@@ -139,14 +107,7 @@ record JournalFrame(Kind kind, long number, long revision, int openings, List<Ch
         return out.array();
     }
 
-    /**
-     * Reads a payload whose checksum is right.
-     *
-     * @param number the number in the header
-     * @param payload exactly the payload
-     * @return the frame
-     * @throws IllegalArgumentException if the payload makes no sense
-     */
+    /** Decodes a payload whose checksum was verified. Throws IllegalArgumentException if it is malformed. */
     static JournalFrame decode(long number, ByteBuffer payload) {
         if (payload.remaining() < PAYLOAD_FIXED_SIZE_BYTES) {
             throw new IllegalArgumentException("payload is too short: sizeBytes=" + payload.remaining());
@@ -197,14 +158,6 @@ record JournalFrame(Kind kind, long number, long revision, int openings, List<Ch
         }
     }
 
-    /**
-     * The checksum of a stretch of bytes.
-     *
-     * @param bytes holds them; its position is left alone
-     * @param from where they begin
-     * @param sizeBytes how many
-     * @return CRC-32C
-     */
     static int crc(ByteBuffer bytes, int from, int sizeBytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate().limit(from + sizeBytes).position(from));

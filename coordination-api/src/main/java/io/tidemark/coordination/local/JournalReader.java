@@ -8,12 +8,11 @@ import java.nio.ByteOrder;
 import java.util.TreeMap;
 
 /**
- * Reads what a journal holds. A last frame that was not written to its end is left out: nobody was told that it is
- * durable. Everything else that is not right is damage and stops the opening, because what was acknowledged would be
- * lost silently. One use, one thread.
+ * Parses a journal. A torn last frame is ignored, because it was never acknowledged. Any other inconsistency is
+ * corruption and fails the open, since acknowledged writes could otherwise be lost silently.
  */
 final class JournalReader {
-    /** A disk loses or keeps whole sectors of a write that a power failure cut. */
+    /** A power failure loses or keeps whole sectors of a write. */
     private static final int SECTOR_SIZE_BYTES = 512;
 
     private final String file;
@@ -23,13 +22,7 @@ final class JournalReader {
     private long revision;
     private int openings;
 
-    /**
-     * What was found.
-     *
-     * @param entries the keys and values, by path
-     * @param revision the revision of the last durable commit
-     * @param openings how often the store was opened
-     */
+    /** The recovered entries by path, the last durable revision, and the number of times the store was opened. */
     record Recovered(TreeMap<String, Entry> entries, long revision, int openings) {}
 
     private JournalReader(String file, byte[] content) {
@@ -37,21 +30,13 @@ final class JournalReader {
         this.content = ByteBuffer.wrap(content).order(ByteOrder.BIG_ENDIAN);
     }
 
-    /**
-     * Reads a journal.
-     *
-     * @param file its path, for messages
-     * @param content all its bytes
-     * @return what it holds
-     * @throws CoordinationException if it is damaged; names the position
-     */
     static Recovered read(String file, byte[] content) {
         return new JournalReader(file, content).read();
     }
 
     private Recovered read() {
         if (content.capacity() < JournalFrame.FILE_HEADER_SIZE_BYTES || content.getLong(0) != JournalFrame.FILE_MAGIC) {
-            throw corruption(0, "it does not begin as a journal of this version");
+            throw corruption(0, "unknown file header or format version");
         }
         int position = JournalFrame.FILE_HEADER_SIZE_BYTES;
         long number = 0;
@@ -70,14 +55,14 @@ final class JournalReader {
         return new Recovered(entries, revision, openings);
     }
 
-    /** Where the frame ends that begins here, or -1 if it is the torn tail. */
+    /** Returns the end of the frame at this position, or -1 if it is the torn tail. */
     private int endOfFrame(int position, long number) {
         int left = content.capacity() - position;
         if (left < JournalFrame.HEADER_SIZE_BYTES) {
             return -1;
         }
         if (!isHeader(position) || content.getLong(position + JournalFrame.NUMBER_OFFSET) != number) {
-            if (holdsUnwrittenSector(position) && !isFrameBehind(position)) {
+            if (holdsUnwrittenSector(position) && !hasLaterFrame(position)) {
                 return -1;
             }
             throw corruption(position, "the header of a frame is wrong: frame=" + number);
@@ -90,7 +75,7 @@ final class JournalReader {
         int actual = JournalFrame.crc(content, position + JournalFrame.HEADER_SIZE_BYTES, payloadSize);
         int end = position + JournalFrame.HEADER_SIZE_BYTES + payloadSize;
         if (expected != actual) {
-            // A frame is begun only after the one before was forced: only the last one can be torn.
+            // Only the last frame can be torn, because each is written after the previous one is fsynced.
             if (end == content.capacity() && holdsUnwrittenSector(position)) {
                 return -1;
             }
@@ -109,7 +94,7 @@ final class JournalReader {
                         == JournalFrame.crc(content, position, JournalFrame.HEADER_CRC_OFFSET);
     }
 
-    private boolean isFrameBehind(int position) {
+    private boolean hasLaterFrame(int position) {
         for (int at = position + 1; at <= content.capacity() - JournalFrame.HEADER_SIZE_BYTES; at++) {
             if (content.getInt(at) == JournalFrame.FRAME_MAGIC && isHeader(at)) {
                 return true;
@@ -118,7 +103,7 @@ final class JournalReader {
         return false;
     }
 
-    /** Whether part of the rest was never written: a sector, as far as it belongs to the rest, that is all zero. */
+    /** Returns whether the rest of the file has an all-zero sector, which indicates an incomplete write. */
     private boolean holdsUnwrittenSector(int position) {
         int from = position;
         while (from < content.capacity()) {
@@ -145,8 +130,8 @@ final class JournalReader {
         try {
             int from = position + JournalFrame.HEADER_SIZE_BYTES;
             frame = JournalFrame.decode(number, content.slice(from, end - from));
-        } catch (IllegalArgumentException senseless) {
-            throw corruption(position, "frame=" + number + ": " + senseless.getMessage());
+        } catch (IllegalArgumentException malformed) {
+            throw corruption(position, "frame=" + number + ": " + malformed.getMessage());
         }
         boolean commits = frame.kind() == JournalFrame.Kind.COMMITS;
         if (commits != snapshotEnded || frame.revision() < revision) {
@@ -168,8 +153,8 @@ final class JournalReader {
     }
 
     private CoordinationException corruption(int position, String what) {
-        return new CoordinationException("the journal of a local: store is damaged: " + what + ", file=" + file
+        return new CoordinationException("the journal of a local: store is corrupt: " + what + ", file=" + file
                 + ", position=" + position + ", sizeBytes=" + content.capacity()
-                + "; nothing was changed: restore the folder from a backup, or begin anew with an empty one");
+                + "; nothing was changed: restore the directory from a backup, or start with an empty one");
     }
 }

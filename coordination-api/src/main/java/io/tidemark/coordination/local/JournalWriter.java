@@ -16,12 +16,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that makes the steps of a {@link LocalStore} durable, and only then does what they left to do. Steps
- * that came while the disk was busy are forced together. All that follows on a step, and all that only read, goes
- * through here in the order of the lock, so that nobody sees a state that a crash could take back.
+ * The group commit thread of a {@link LocalStore}. It fsyncs pending steps together and then runs their deferred
+ * actions. Reads pass through the same queue, in lock order, so no client sees state that a crash could undo.
  *
- * <p>The store's lock guards all fields but {@link #failure}, and the store's state which a snapshot is taken of; the
- * journal belongs to the thread.
+ * <p>The store's lock guards the store state and all fields except {@link #failure}. The journal is confined to the
+ * thread.
  */
 final class JournalWriter implements AutoCloseable {
     private static final long GROUP_SIZE_BYTES_MAX = 4L * 1024 * 1024;
@@ -40,31 +39,12 @@ final class JournalWriter implements AutoCloseable {
     /** Written by the thread, once. */
     private volatile @Nullable Throwable failure;
 
-    /**
-     * What one holder of the lock did.
-     *
-     * @param changes what it changed, in order
-     * @param revision the revision of the store afterwards
-     * @param after what it left to do
-     */
+    /** The changes, resulting revision and deferred actions of one critical section. */
     private record Step(List<Change> changes, long revision, List<Runnable> after) {}
 
-    /**
-     * What is made durable at once.
-     *
-     * @param steps in order
-     * @param snapshot the whole store after them, if it is to be written instead of them
-     */
+    /** Steps that are fsynced together. If present, the snapshot is written instead of their changes. */
     private record Group(List<Step> steps, @Nullable List<Entry> snapshot) {}
 
-    /**
-     * Prepares the thread.
-     *
-     * @param journal belongs to this from now on
-     * @param state the store's keys
-     * @param lock the store's lock
-     * @param onFailure runs once, when the journal has failed
-     */
     JournalWriter(Journal journal, StoreState state, ReentrantLock lock, Runnable onFailure) {
         this.journal = journal;
         this.state = state;
@@ -74,35 +54,22 @@ final class JournalWriter implements AutoCloseable {
         this.thread = SystemSeam.newDaemonThread("coordination-local-journal", this::run);
     }
 
-    /** Begins the thread. */
     void start() {
         thread.start();
     }
 
-    /**
-     * Why the store can no longer be used.
-     *
-     * @return what failed first, or null
-     */
     @Nullable
     Throwable failure() {
         return failure;
     }
 
-    /**
-     * Notes what the holder of the lock changed.
-     *
-     * @param changes what it changed
-     */
     void record(List<Change> changes) {
         recorded.addAll(changes);
     }
 
     /**
-     * Takes over what the holder of the lock leaves to do, until its changes and all before are durable.
-     *
-     * @param after what is to run without the lock
-     * @return false if the thread has ended and the caller must run it
+     * Defers actions until all changes so far are durable. Returns false if the thread has stopped and the caller must
+     * run them.
      */
     boolean defer(List<Runnable> after) {
         if (ended) {
@@ -122,14 +89,14 @@ final class JournalWriter implements AutoCloseable {
             try {
                 isRunning = writeNextGroup();
             } catch (Throwable thrown) {
-                // The thread must go on, because it also fails the calls that wait.
+                // Keep running: this thread also fails the pending calls.
                 fail(thrown);
             }
         }
         try {
             journal.close();
         } catch (IOException failed) {
-            // All that was acknowledged is forced; the system gives the folder up with the process at the latest.
+            // All acknowledged writes are fsynced, and the OS releases the lock when the process exits.
             fail(failed);
         }
     }
@@ -142,21 +109,21 @@ final class JournalWriter implements AutoCloseable {
             fail(failed);
         }
         for (Step step : group.steps()) {
-            step.after().forEach(this::runLeft);
+            step.after().forEach(this::runDeferred);
         }
         return !group.steps().isEmpty();
     }
 
-    private void runLeft(Runnable left) {
+    private void runDeferred(Runnable action) {
         try {
-            left.run();
+            action.run();
         } catch (Throwable thrown) {
-            // An executor or handler of the caller threw: what it broke is not known, so nothing more is promised.
+            // A user's executor or handler threw, with unknown effects, so fail the store.
             fail(thrown);
         }
     }
 
-    /** The next steps; none when the store was closed and all is done. */
+    /** Waits for the next group, which is empty once the store is closed and drained. */
     private Group take() {
         lock.lock();
         try {
@@ -165,7 +132,7 @@ final class JournalWriter implements AutoCloseable {
             }
             List<Step> taken = new ArrayList<>();
             if (failure == null && journal.isCompactionDue() && !steps.isEmpty()) {
-                // A snapshot holds what all the waiting steps did, so it has to answer for all of them.
+                // The snapshot includes every pending step, so all of them belong to this group.
                 taken.addAll(steps);
                 Group group = new Group(taken, state.entries());
                 steps.clear();
@@ -208,7 +175,7 @@ final class JournalWriter implements AutoCloseable {
         BackgroundFailures.report("the journal of a local: store", cause);
     }
 
-    /** Makes all steps durable, does what they left to do, and ends; waits for that for a bounded time. */
+    /** Drains the pending steps and stops the thread, waiting for a bounded time. */
     @Override
     public void close() {
         lock.lock();

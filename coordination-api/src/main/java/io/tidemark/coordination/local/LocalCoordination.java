@@ -36,11 +36,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client of a {@link LocalStore}. Each call runs in its caller's thread under the store's lock and ends at once,
- * unless a fault lies on the {@link ClientLink}.
+ * A client of a {@link LocalStore}. Each call runs on the calling thread under the store's lock, subject to the faults
+ * injected into its {@link ClientLink}.
  */
 final class LocalCoordination implements Coordination {
-    /** What this back end takes: the portable sizes, and sessions from 50 ms to an hour. */
     static final Limits LIMITS = new Limits(
             Limits.PORTABLE.maxValueBytes(),
             Limits.PORTABLE.maxKeyBytes(),
@@ -51,9 +50,8 @@ final class LocalCoordination implements Coordination {
 
     private static final Set<Capability> CAPABILITIES =
             Set.of(Capability.STRICT_CAS, Capability.ATOMIC_LIST, Capability.ATOMIC_WATCH);
-    /** A client renews this many times within the time to live of a session. */
     private static final int RENEWALS_PER_TTL = 6;
-    /** A client that had no answer for this part of the time to live takes its sessions for suspended. */
+    /** A session is suspended after the TTL divided by this number passes without a reply. */
     private static final int SILENCES_PER_TTL = 3;
 
     private final LocalStore store;
@@ -67,13 +65,6 @@ final class LocalCoordination implements Coordination {
     private final List<WatchFeed> feeds = new ArrayList<>();
     private boolean closed;
 
-    /**
-     * Makes a client.
-     *
-     * @param store the store
-     * @param config how to use it
-     * @param onClose runs once at the end of {@link #close}
-     */
     LocalCoordination(LocalStore store, CoordinationConfig config, Runnable onClose) {
         this.store = store;
         this.config = config;
@@ -123,7 +114,7 @@ final class LocalCoordination implements Coordination {
         }
         ClientLink.Drop drop = link.takeDrop();
         OutcomeUnknownException unknown =
-                new OutcomeUnknownException("the connection broke before the answer came: call=commit " + txn);
+                new OutcomeUnknownException("connection lost before the reply arrived: call=commit " + txn);
         if (drop == ClientLink.Drop.BEFORE_COMMIT || drop == ClientLink.Drop.DELAYED) {
             if (drop == ClientLink.Drop.DELAYED) {
                 link.delay(() -> store.locked(late -> applyLate(txn, late)));
@@ -146,7 +137,7 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /** Ends a call once what it did or saw is durable, or is known not to become so. */
+    /** Completes a call once the state it wrote or read is durable, or the store has failed. */
     private <T> void end(CallbackFuture<T> result, T value, boolean wrote, List<Runnable> after) {
         after.add(() -> {
             Throwable failure = store.failure();
@@ -182,7 +173,6 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /** Makes a call that is not a transaction; the effect runs under the store's lock. */
     private <T> CallbackFuture<T> call(String what, boolean write, Function<List<Runnable>, T> effect) {
         CallbackFuture<T> result = new CallbackFuture<>(callbacks);
         store.locked(after -> {
@@ -193,7 +183,7 @@ final class LocalCoordination implements Coordination {
         return result;
     }
 
-    /** Tells whether a request gets through; otherwise ends or hangs it. */
+    /** Returns whether a request reaches the store; otherwise fails it or leaves it to time out. */
     private boolean passes(String what, boolean write, CallbackFuture<?> result, List<Runnable> after) {
         if (closed) {
             after.add(() -> result.fail(new CoordinationClosedException("the client is closed: call=" + what)));
@@ -215,9 +205,9 @@ final class LocalCoordination implements Coordination {
         }
         if (link.mode() == ClientLink.Mode.SILENT) {
             CoordinationException silence = write
-                    ? new OutcomeUnknownException("no answer by the deadline: call=" + what + ", operationTimeout="
+                    ? new OutcomeUnknownException("timed out waiting for a reply: call=" + what + ", operationTimeout="
                             + config.operationTimeout())
-                    : new ConnectionLostException("no answer by the deadline: call=" + what + ", operationTimeout="
+                    : new ConnectionLostException("timed out waiting for a reply: call=" + what + ", operationTimeout="
                             + config.operationTimeout());
             long deadlineNs =
                     config.nanoClock().getAsLong() + config.operationTimeout().toNanos();
@@ -252,12 +242,7 @@ final class LocalCoordination implements Coordination {
         return CAPABILITIES;
     }
 
-    /**
-     * Ends a session first on this side, then at the store, so that nobody else owns its keys while it is valid.
-     *
-     * @param session the session
-     * @return completes when its keys are gone
-     */
+    /** Closes the session locally first, so that no other client can take its keys while it is still valid. */
     CompletionStage<@Nullable Void> closeSession(LocalSession session) {
         session.closed();
         return call("closeSession session=" + session, true, after -> {
@@ -266,11 +251,6 @@ final class LocalCoordination implements Coordination {
         });
     }
 
-    /**
-     * Forgets a session that has ended.
-     *
-     * @param session the session
-     */
     void forget(LocalSession session) {
         store.locked(after -> sessions.remove(session.id()));
     }
@@ -303,34 +283,16 @@ final class LocalCoordination implements Coordination {
         onClose.run();
     }
 
-    // What the store and the faults call, under the store's lock. What calls back goes into 'after'.
+    // The methods below run under the store's lock. They add callbacks to 'after', which runs without the lock.
 
-    /**
-     * Tells whether this is a client of a store.
-     *
-     * @param other the store
-     * @return true if it is
-     */
     boolean belongsTo(LocalStore other) {
         return store == other;
     }
 
-    /**
-     * The way to the store.
-     *
-     * @return the link
-     */
     ClientLink link() {
         return link;
     }
 
-    /**
-     * Gives the changes of a commit to the watches, unless they get lost on the way.
-     *
-     * @param changes what changed
-     * @param revision the revision of the store after the changes
-     * @param after takes what is to run without the lock
-     */
     void deliver(List<Change> changes, long revision, List<Runnable> after) {
         if (link.mode() != ClientLink.Mode.UP) {
             return;
@@ -360,31 +322,16 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /**
-     * Ends the sessions and tells the watches, since the store is of no use any more.
-     *
-     * @param after takes what is to run without the lock
-     */
     void storeFailed(List<Runnable> after) {
         sessions.values().forEach(session -> after.add(session::expired));
         feeds.forEach(feed -> resync(feed, after));
     }
 
-    /**
-     * Gives the watches what was kept for them.
-     *
-     * @param after takes what is to run without the lock
-     */
     void releaseDeliveries(List<Runnable> after) {
         link.releaseDeliveries().forEach(kept -> store.offer(kept, after));
         feeds.forEach(feed -> after.add(feed::pump));
     }
 
-    /**
-     * Gives all watches a new snapshot.
-     *
-     * @param after takes what is to run without the lock
-     */
     void resync(List<Runnable> after) {
         link.dropDeliveries();
         feeds.forEach(feed -> resync(feed, after));
@@ -404,12 +351,6 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /**
-     * Breaks the connection, so that the client knows, or makes it silent.
-     *
-     * @param mode what gets through
-     * @param after takes what is to run without the lock
-     */
     void cut(ClientLink.Mode mode, List<Runnable> after) {
         link.setMode(mode);
         link.dropDeliveries();
@@ -420,23 +361,12 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /**
-     * Makes the connection anew: sessions are renewed or learn their end, watches take a new snapshot.
-     *
-     * @param after takes what is to run without the lock
-     */
     void heal(List<Runnable> after) {
         link.setMode(ClientLink.Mode.UP);
         renew(0, after);
         resync(after);
     }
 
-    /**
-     * Tells a client that the store has ended a session of its.
-     *
-     * @param sessionId the id of the session
-     * @param after takes what is to run without the lock
-     */
     void leaseEnded(long sessionId, List<Runnable> after) {
         LocalSession session = sessions.get(sessionId);
         if (session != null && link.mode() == ClientLink.Mode.UP) {
@@ -444,11 +374,7 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /**
-     * First part of a step: what has passed its deadline by this client's clock ends before anything is renewed.
-     *
-     * @param after takes what is to run without the lock
-     */
+    /** First phase of a tick: expires overdue calls and sessions before anything is renewed. */
     void expireOverdue(List<Runnable> after) {
         long nowNs = config.nanoClock().getAsLong();
         after.addAll(link.takeOverdue(nowNs));
@@ -462,11 +388,6 @@ final class LocalCoordination implements Coordination {
         }
     }
 
-    /**
-     * Second part of a step: renews what is due.
-     *
-     * @param after takes what is to run without the lock
-     */
     void renewDue(List<Runnable> after) {
         if (link.mode() == ClientLink.Mode.UP) {
             renew(RENEWALS_PER_TTL, after);

@@ -7,14 +7,14 @@ import java.net.URI;
 import java.nio.file.Path;
 
 /**
- * Opens {@code local:}, a store in memory that belongs to the one client and ends with it, and {@code local:/folder},
- * a store in a folder that only this client has open. Unlike other back ends it reads the folder at once, so that a
- * folder which is in use or damaged is told to whoever starts.
+ * The provider for {@code local:}, an in-memory store that is discarded with its only client, and {@code
+ * local:/directory}, a durable store that the client opens exclusively. The directory is read immediately, so a locked
+ * or corrupt one fails at startup.
  */
 public final class LocalCoordinationProvider implements CoordinationProvider {
     private static final String MEMORY = "memory";
 
-    /** Made by {@link java.util.ServiceLoader}. */
+    /** Creates the provider; called by {@link java.util.ServiceLoader}. */
     public LocalCoordinationProvider() {}
 
     @Override
@@ -25,7 +25,7 @@ public final class LocalCoordinationProvider implements CoordinationProvider {
     @Override
     public Coordination open(URI uri, CoordinationConfig config) {
         LocalStore store =
-                MEMORY.equals(uri.getSchemeSpecificPart()) ? LocalStore.create() : LocalStore.open(folder(uri));
+                MEMORY.equals(uri.getSchemeSpecificPart()) ? LocalStore.create() : LocalStore.open(directory(uri));
         boolean connected = false;
         try {
             Coordination client = store.connect(config, store::close);
@@ -38,7 +38,7 @@ public final class LocalCoordinationProvider implements CoordinationProvider {
         }
     }
 
-    private static Path folder(URI uri) {
+    private static Path directory(URI uri) {
         String path = uri.getPath();
         if (path == null
                 || !path.startsWith("/")
@@ -46,8 +46,8 @@ public final class LocalCoordinationProvider implements CoordinationProvider {
                 || uri.getRawAuthority() != null
                 || uri.getRawQuery() != null
                 || uri.getRawFragment() != null) {
-            throw new IllegalArgumentException("a local: store is in memory or in a folder with an absolute path: uri="
-                    + uri + "; write local: or such as local:/var/lib/tidemark/coordination");
+            throw new IllegalArgumentException("a local: URI must have an absolute directory path or none: uri=" + uri
+                    + "; use local: or a URI such as local:/var/lib/tidemark/coordination");
         }
         return Path.of(path);
     }

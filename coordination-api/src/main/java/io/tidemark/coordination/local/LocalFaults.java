@@ -7,72 +7,52 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Faults of a {@link LocalStore}, for tests of what is built on coordination. Each takes effect before its call
- * returns; what it makes the clients call back follows on their executors. Any thread.
+ * Injects faults into a {@link LocalStore}, for testing code that uses coordination. Each fault takes effect before the
+ * method returns; the resulting callbacks run on the clients' executors. Every client passed in must belong to this
+ * store. Thread-safe.
  */
 public final class LocalFaults {
     private final LocalStore store;
 
-    /**
-     * Makes the faults of a store.
-     *
-     * @param store the store
-     */
     LocalFaults(LocalStore store) {
         this.store = store;
     }
 
-    /**
-     * Has the store end a session now, as if it had not been renewed in time.
-     *
-     * @param session the session
-     */
+    /** Expires a session immediately, as if it had not been renewed in time. */
     public void expireSession(Session session) {
         expireSession(session.id());
     }
 
-    /**
-     * Has the store end a session now; see {@link #expireSession(Session)}.
-     *
-     * @param sessionId the id of the session
-     */
+    /** Expires the session with the given id; see {@link #expireSession(Session)}. */
     public void expireSession(long sessionId) {
         store.locked(after -> store.expire(sessionId, after));
     }
 
     /**
-     * Breaks the connection of a client, which notices: its calls fail at once with nothing sent, its sessions are
-     * suspended, its watches stale. Lasts until {@link #heal}.
-     *
-     * @param client a client of this store
+     * Disconnects a client until {@link #heal}. Its calls fail immediately without being sent, its sessions are
+     * suspended and its watches are degraded.
      */
     public void disconnect(Coordination client) {
         store.locked(after -> local(client).cut(ClientLink.Mode.DOWN, after));
     }
 
     /**
-     * Has all messages of a client vanish, so that it only notices the silence: its calls end by their deadline,
-     * writes with an unknown outcome and without effect. Lasts until {@link #heal}.
-     *
-     * @param client a client of this store
+     * Silently drops a client's messages until {@link #heal}. Its calls time out; writes report an unknown outcome and
+     * are not applied.
      */
     public void partition(Coordination client) {
         store.locked(after -> local(client).cut(ClientLink.Mode.SILENT, after));
     }
 
     /**
-     * Ends {@link #disconnect} and {@link #partition}: sessions are renewed, or learn that they have ended, and
-     * watches take a new snapshot.
-     *
-     * @param client a client of this store
+     * Reverts {@link #disconnect} and {@link #partition}. Sessions are renewed or expire, and watches resynchronize.
      */
     public void heal(Coordination client) {
         store.locked(after -> local(client).heal(after));
     }
 
     /**
-     * Loses the request of one of the client's next transactions: it is not applied, and its outcome is unknown to
-     * the client.
+     * Drops the request of a future transaction. It is not applied and reports an unknown outcome.
      *
      * @param client a client of this store
      * @param nth which transaction; 1 is the next one that is sent
@@ -82,8 +62,7 @@ public final class LocalFaults {
     }
 
     /**
-     * Loses the answer to one of the client's next transactions: it is applied, and its outcome is unknown to the
-     * client.
+     * Drops the reply to a future transaction. It is applied and reports an unknown outcome.
      *
      * @param client a client of this store
      * @param nth which transaction; 1 is the next one that is sent
@@ -92,27 +71,18 @@ public final class LocalFaults {
         store.locked(after -> local(client).link().addDrop(ClientLink.Drop.AFTER_COMMIT, nth));
     }
 
-    /**
-     * Loses the request of the client's next transaction, see {@link #dropRequest}.
-     *
-     * @param client a client of this store
-     */
+    /** Drops the request of the client's next transaction; see {@link #dropRequest}. */
     public void dropNextRequest(Coordination client) {
         dropRequest(client, 1);
     }
 
-    /**
-     * Loses the answer to the client's next transaction, see {@link #dropReply}.
-     *
-     * @param client a client of this store
-     */
+    /** Drops the reply to the client's next transaction; see {@link #dropReply}. */
     public void dropNextReply(Coordination client) {
         dropReply(client, 1);
     }
 
     /**
-     * Delays the request of one of the client's next transactions until {@link #deliverDelayed}: its outcome is
-     * unknown to the client, which may meanwhile have done other things.
+     * Delays a future transaction until {@link #deliverDelayed}. It reports an unknown outcome immediately.
      *
      * @param client a client of this store
      * @param nth which transaction; 1 is the next one that is sent
@@ -121,78 +91,47 @@ public final class LocalFaults {
         store.locked(after -> local(client).link().addDrop(ClientLink.Drop.DELAYED, nth));
     }
 
-    /**
-     * Applies what {@link #delayRequest} delayed, as far as its conditions and sessions hold now.
-     *
-     * @param client a client of this store
-     */
+    /** Applies the transactions delayed by {@link #delayRequest} whose conditions and sessions are still valid. */
     public void deliverDelayed(Coordination client) {
         List<Runnable> requests = new ArrayList<>();
         store.locked(after -> requests.addAll(local(client).link().takeDelayed()));
         requests.forEach(Runnable::run);
     }
 
-    /**
-     * Fails the client's next call, of any kind, without effect.
-     *
-     * @param client a client of this store
-     * @param failure what the call fails with
-     */
+    /** Fails the client's next call of any kind with the given exception, without applying it. */
     public void failNext(Coordination client, CoordinationException failure) {
         store.locked(after -> local(client).link().addFailure(failure));
     }
 
-    /**
-     * Takes back the faults that wait for transactions and calls of a client.
-     *
-     * @param client a client of this store
-     */
+    /** Cancels the faults scheduled for a client's future calls. */
     public void clear(Coordination client) {
         store.locked(after -> local(client).link().clearPlans());
     }
 
     /**
-     * Gives every session its whole time to live anew, whether its owner lives or not, as a new leader of etcd does
-     * with its leases: keys stay longer than anybody counted on.
+     * Restarts the TTL of every session, even if its owner is dead, as a new etcd leader does. Ephemeral keys then
+     * outlive their expected deadline.
      */
     public void extendSessions() {
         store.locked(after -> store.extendLeases());
     }
 
-    /**
-     * Keeps what the watches of a client should be told, until {@link #releaseDeliveries}; breaking the connection
-     * loses it.
-     *
-     * @param client a client of this store
-     */
+    /** Buffers a client's watch events until {@link #releaseDeliveries}. A disconnect discards them. */
     public void holdDeliveries(Coordination client) {
         store.locked(after -> local(client).link().holdDeliveries());
     }
 
-    /**
-     * Ends {@link #holdDeliveries} and delivers what was kept, in order.
-     *
-     * @param client a client of this store
-     */
+    /** Reverts {@link #holdDeliveries} and delivers the buffered events in order. */
     public void releaseDeliveries(Coordination client) {
         store.locked(after -> local(client).releaseDeliveries(after));
     }
 
-    /**
-     * Ends {@link #holdDeliveries} and forgets what was kept, of which the watches never learn: no service should do
-     * that, and some have.
-     *
-     * @param client a client of this store
-     */
+    /** Reverts {@link #holdDeliveries} and silently discards the buffered events, simulating a faulty service. */
     public void loseDeliveries(Coordination client) {
         store.locked(after -> local(client).link().releaseDeliveries());
     }
 
-    /**
-     * Has all watches of a client take a new snapshot, as after a compaction of the store's history.
-     *
-     * @param client a client of this store
-     */
+    /** Makes all watches of a client take a new snapshot, as after a history compaction. */
     public void forceResync(Coordination client) {
         store.locked(after -> local(client).resync(after));
     }

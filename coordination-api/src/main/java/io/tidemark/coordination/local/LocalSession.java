@@ -10,19 +10,9 @@ import org.jspecify.annotations.Nullable;
 /** A session at a {@link LocalStore}. */
 final class LocalSession extends BackendSession {
     private final LocalCoordination owner;
-    /** When the last confirmed renewal was sent, by the client's clock. */
+    /** The send time of the last confirmed renewal, on the client's clock. */
     private volatile long renewedNs;
 
-    /**
-     * Begins a session.
-     *
-     * @param owner the client
-     * @param id the number given by the store
-     * @param ttl the time to live granted
-     * @param sentNs when the client asked
-     * @param config the client's configuration
-     * @param callbacks where listeners run
-     */
     LocalSession(
             LocalCoordination owner,
             long id,
@@ -35,29 +25,14 @@ final class LocalSession extends BackendSession {
         this.renewedNs = sentNs;
     }
 
-    /**
-     * The client that opened this session.
-     *
-     * @return the client
-     */
     LocalCoordination owner() {
         return owner;
     }
 
-    /**
-     * When the last confirmed renewal was sent.
-     *
-     * @return nanoseconds of the client's clock
-     */
     long renewedNs() {
         return renewedNs;
     }
 
-    /**
-     * A renewal was confirmed.
-     *
-     * @param sentNs when it was sent
-     */
     void renew(long sentNs) {
         if (renewed(sentNs)) {
             renewedNs = sentNs;

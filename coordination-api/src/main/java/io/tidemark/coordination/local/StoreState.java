@@ -17,83 +17,41 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The keys of a store and its one revision. A plain class without clock or thread; guarded by the lock of
- * {@link LocalStore}.
- */
+/** The entries and revision of a store. Guarded by the lock of {@link LocalStore}. */
 final class StoreState {
-    /**
-     * By path; all paths below a directory lie between its path with '/' and its path with the character after '/'.
-     */
+    /** Sorted by path, so the descendants of a directory form one range. */
     private final NavigableMap<String, Entry> entries = new TreeMap<>();
 
     private long revision;
     private long sizeBytes;
 
-    /**
-     * What a transaction did.
-     *
-     * @param result the answer to the client
-     * @param changes what watches are told, empty if nothing was written
-     */
+    /** The result of a transaction and its changes, which are empty if it wrote nothing. */
     record Outcome(TxnResult result, List<Change> changes) {}
 
-    /**
-     * The revision of the last write.
-     *
-     * @return the revision, 0 for a new store
-     */
     long revision() {
         return revision;
     }
 
-    /**
-     * Begins with what a journal held.
-     *
-     * @param found the entries, of keys that stay
-     * @param foundRevision the revision of the store
-     */
     void restore(Collection<Entry> found, long foundRevision) {
         for (Entry entry : found) {
-            place(entry);
+            insert(entry);
         }
         revision = foundRevision;
     }
 
-    /**
-     * All entries.
-     *
-     * @return a copy, sorted by key
-     */
     List<Entry> entries() {
         return List.copyOf(entries.values());
     }
 
-    /**
-     * How much the entries hold.
-     *
-     * @return the bytes of all keys and values
-     */
     long sizeBytes() {
         return sizeBytes;
     }
 
-    /**
-     * The entry of a key, if it holds a value.
-     *
-     * @param key the key
-     * @return the entry, if there is one
-     */
     Optional<Entry> get(Key key) {
         return Optional.ofNullable(entries.get(key.path()));
     }
 
-    /**
-     * The entries directly below a directory. Skips deeper ones, so the cost is that of the children.
-     *
-     * @param dir the directory
-     * @return the entries, sorted by key
-     */
+    /** Lists direct children. Skips subtrees, so the cost is proportional to the number of children. */
     Listing list(Key dir) {
         List<Entry> children = new ArrayList<>();
         NavigableMap<String, Entry> below = below(dir);
@@ -111,12 +69,6 @@ final class StoreState {
         return new Listing(revision, children);
     }
 
-    /**
-     * The entries of a key and of everything below it.
-     *
-     * @param dir the directory
-     * @return the entries, sorted by key
-     */
     Listing subtree(Key dir) {
         List<Entry> all = new ArrayList<>();
         get(dir).ifPresent(all::add);
@@ -124,12 +76,6 @@ final class StoreState {
         return new Listing(revision, all);
     }
 
-    /**
-     * Applies a transaction, all of it or nothing.
-     *
-     * @param txn the transaction
-     * @return the answer and the changes
-     */
     Outcome apply(Txn txn) {
         List<TxnOp> ops = txn.ops();
         for (int i = 0; i < ops.size(); i++) {
@@ -150,12 +96,7 @@ final class StoreState {
         return new Outcome(new TxnResult.Committed(revision, versions), List.copyOf(changes));
     }
 
-    /**
-     * Removes the keys that a session owns, at one revision.
-     *
-     * @param sessionId the id of the session
-     * @return the deletions
-     */
+    /** Removes the keys that a session owns, at one revision. */
     List<Change> removeOwnedBy(long sessionId) {
         List<Change> changes = new ArrayList<>();
         OptionalLong owner = OptionalLong.of(sessionId);
@@ -166,7 +107,7 @@ final class StoreState {
         }
         if (!changes.isEmpty()) {
             revision++;
-            changes.forEach(change -> displace(change.key()));
+            changes.forEach(change -> remove(change.key()));
         }
         return changes;
     }
@@ -218,7 +159,7 @@ final class StoreState {
                 yield put(key, op.value(), version, old.ownerSessionId(), changes);
             }
             case DELETE -> {
-                displace(key);
+                remove(key);
                 changes.add(new Change.Deleted(key, next));
                 yield op.expected();
             }
@@ -228,18 +169,18 @@ final class StoreState {
 
     private Version put(Key key, byte[] value, Version version, OptionalLong owner, List<Change> changes) {
         Entry entry = new Entry(key, value, version, owner);
-        place(entry);
+        insert(entry);
         changes.add(new Change.Put(entry));
         return version;
     }
 
-    private void place(Entry entry) {
+    private void insert(Entry entry) {
         sizeBytes += sizeBytes(entry);
         Entry old = entries.put(entry.key().path(), entry);
         sizeBytes -= old == null ? 0 : sizeBytes(old);
     }
 
-    private void displace(Key key) {
+    private void remove(Key key) {
         Entry old = entries.remove(key.path());
         sizeBytes -= old == null ? 0 : sizeBytes(old);
     }

@@ -9,12 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The thread that lets time pass in a {@link LocalStore}. Begins with the first {@link #wake}; idle while nothing is
- * due.
- */
+/** The thread that ticks a {@link LocalStore}. Starts on the first {@link #wake} and is idle while nothing is due. */
 final class StoreTimer implements AutoCloseable {
-    /** The pause of a store that waits for nothing. */
+    /** A delay that lasts until {@link #wake}. */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
@@ -22,7 +19,7 @@ final class StoreTimer implements AutoCloseable {
     private final String name;
     private final Runnable tick;
     private final LongSupplier nextTickNs;
-    /** Guards the fields below; needed because the pause must end when a client wakes the timer. */
+    /** Guards the fields below. */
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Condition changed = lock.newCondition();
@@ -30,20 +27,13 @@ final class StoreTimer implements AutoCloseable {
     private boolean woken;
     private boolean closed;
 
-    /**
-     * Prepares the thread.
-     *
-     * @param name its name
-     * @param tick one step
-     * @param nextTickNs how long to pause before the next step, {@link #NEVER} to wait for {@link #wake}
-     */
     StoreTimer(String name, Runnable tick, LongSupplier nextTickNs) {
         this.name = name;
         this.tick = tick;
         this.nextTickNs = nextTickNs;
     }
 
-    /** Has the pause computed anew; begins the thread if there is none yet. */
+    /** Recomputes the delay, starting the thread if necessary. */
     void wake() {
         lock.lock();
         try {

@@ -1,8 +1,8 @@
 /**
- * The back end inside this process, in memory or durable in a folder. {@code local:} opens a store of its own;
- * {@link io.tidemark.coordination.local.LocalStore} is shared by several clients of one process, runs on a virtual
- * clock if wished, and has faults injected through {@link io.tidemark.coordination.local.LocalFaults}. The store's
- * lock guards all state of this package; no callback runs under it.
+ * The in-process back end, either in memory or durable. A {@code local:} URI opens a private store. A {@link
+ * io.tidemark.coordination.local.LocalStore} can be shared by several clients, run on a virtual clock, and have faults
+ * injected through {@link io.tidemark.coordination.local.LocalFaults}. The store's lock guards all state in this
+ * package; no callback runs under it.
  */
 @NullMarked
 package io.tidemark.coordination.local;

@@ -14,13 +14,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * The states and the local deadline of a session, the same for every back end. The back end reports what it hears
- * from its service ({@link #renewed}, {@link #suspended}, {@link #expired}, {@link #closed}) and calls
- * {@link #expireIfPastDeadline} often enough; this class keeps the promises of {@link Session}. Any thread.
+ * The state machine and local deadline of a {@link Session}. A back end reports events ({@link #renewed}, {@link
+ * #suspended}, {@link #expired}, {@link #closed}) and calls {@link #expireIfPastDeadline} regularly. Thread-safe.
  *
- * <p>The deadline is the <em>sending</em> time of the last confirmed renewal plus the time to live: the service
- * counts from the receipt, which is later. A renewal that is confirmed after the deadline comes too late and ends
- * the session.
+ * <p>The deadline is the <em>send</em> time of the last confirmed renewal plus the TTL. It precedes the service's
+ * deadline, which counts from receipt. A renewal confirmed after the deadline expires the session.
  */
 public abstract class BackendSession implements Session {
     private final long id;
@@ -38,13 +36,13 @@ public abstract class BackendSession implements Session {
     private volatile long deadlineNs;
 
     /**
-     * Begins a session that the service has granted.
+     * Creates a session that the service has granted.
      *
-     * @param id the number given by the service
-     * @param ttl the time to live granted by the service
-     * @param sentNs when the request for it was sent, by the clock of the configuration
-     * @param config gives the clock and the deadline of {@link #close}
-     * @param callbacks where listeners run
+     * @param id the id assigned by the service
+     * @param ttl the granted time to live
+     * @param sentNs the send time of the request, on the configured clock
+     * @param config supplies the clock and the timeout of {@link #close}
+     * @param callbacks runs the listeners
      */
     protected BackendSession(
             long id, Duration ttl, long sentNs, CoordinationConfig config, CallbackExecutor callbacks) {
@@ -68,9 +66,7 @@ public abstract class BackendSession implements Session {
         return ttl;
     }
 
-    /**
-     * Where the session stands; passing the deadline is noticed here too, so that a stalled process learns it first.
-     */
+    /** Returns the state after checking the deadline, so that a stalled process sees the expiry immediately. */
     @Override
     public final State state() {
         expireIfPastDeadline();
@@ -82,11 +78,7 @@ public abstract class BackendSession implements Session {
         return !state.isFinal() && remainingNs() > margin.toNanos();
     }
 
-    /**
-     * How long the session is surely alive.
-     *
-     * @return nanoseconds from now to the local deadline, not positive once it has passed
-     */
+    /** Returns the nanoseconds until the local deadline; not positive once it has passed. */
     public final long remainingNs() {
         return deadlineNs - clock.getAsLong();
     }
@@ -118,16 +110,16 @@ public abstract class BackendSession implements Session {
             }
         });
         if (!isConfirmed) {
-            // The session is CLOSED here all the same, and the service ends it with its time to live.
+            // Close locally anyway. The service expires the session after its TTL.
             closed();
         }
     }
 
     /**
-     * The service confirmed a renewal.
+     * Records a confirmed renewal.
      *
-     * @param sentNs when the renewal was sent
-     * @return true if the session lives on; false if it has ended, now or before, since the confirmation is too late
+     * @param sentNs the send time of the renewal
+     * @return false if the session has ended or the confirmation is too late
      */
     public final boolean renewed(long sentNs) {
         synchronized (transition) {
@@ -142,17 +134,17 @@ public abstract class BackendSession implements Session {
         return !state.isFinal();
     }
 
-    /** The service is out of reach. */
+    /** Records that the service is unreachable. */
     public final void suspended() {
         enter(State.SUSPENDED);
     }
 
-    /** The service ended the session. */
+    /** Records that the service expired the session. */
     public final void expired() {
         enter(State.EXPIRED);
     }
 
-    /** The owner ended the session. */
+    /** Records that the owner closed the session. */
     public final void closed() {
         enter(State.CLOSED);
     }

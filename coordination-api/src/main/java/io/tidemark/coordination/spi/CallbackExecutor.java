@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the stages and listeners of one client run: the caller's executor, or one daemon thread of its own, which
- * begins with the first task and ends with {@link #close}. A task never gets lost: when the executor takes no more,
- * the calling thread runs it, so that nobody waits for ever on a closed client. Any thread.
+ * Runs a client's dependent stages and listeners, on the configured executor or on a daemon thread that starts with the
+ * first task and stops on {@link #close}. A rejected task runs on the calling thread, so futures complete even after
+ * the client is closed. Thread-safe.
  */
 public final class CallbackExecutor implements Executor, AutoCloseable {
     private final Executor delegate;
@@ -23,11 +23,7 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
     private final Duration closeTimeout;
     private volatile @Nullable Thread ownedThread;
 
-    /**
-     * Takes the caller's executor, or prepares a thread.
-     *
-     * @param config says which
-     */
+    /** Creates the callback executor for the given configuration. */
     public CallbackExecutor(CoordinationConfig config) {
         this.errorHandler = config.callbackErrorHandler();
         this.closeTimeout = config.operationTimeout();
@@ -48,7 +44,7 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
         return thread;
     }
 
-    /** Runs a task soon; what it throws goes to the error handler of the configuration. */
+    /** Submits a task. Its exceptions go to the configured error handler. */
     @Override
     public void execute(Runnable task) {
         Objects.requireNonNull(task, "task");
@@ -76,8 +72,8 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
     }
 
     /**
-     * Ends the thread of its own after the tasks that wait; waits for that at most for the operation timeout, and
-     * not at all when called by a callback. A caller's executor is left alone. Idempotent.
+     * Stops the internal thread after its queued tasks, waiting for up to the operation timeout unless called from a
+     * callback. Does not shut down a user's executor. Idempotent.
      */
     @Override
     public void close() {
@@ -89,7 +85,7 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
         if (thread == null || Thread.currentThread() == thread) {
             return;
         }
-        // The pool counts as terminated a moment before its thread has ended; the host counts threads.
+        // Join the thread: the pool reports termination slightly before its thread exits.
         if (!Uninterruptibly.join(thread, closeTimeout)) {
             // Not shutdownNow: it would drop the queued tasks, which complete the callers' futures.
             thread.interrupt();

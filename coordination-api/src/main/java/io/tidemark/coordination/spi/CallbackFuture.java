@@ -8,11 +8,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a call, which a back end settles on any thread of its own. What hangs on it runs on the callback
- * executor; whoever waits for it with {@link #get} or {@link #join} is woken at once, without the executor, and so
- * may wait even inside a callback on the executor's only thread.
+ * A future that a back end may complete on any thread. Dependent actions run on the callback executor. {@link #get} and
+ * {@link #join} do not depend on that executor, so they are safe even on its only thread.
  *
- * <p>Back ends call {@link #settle} and {@link #fail}; the inherited methods are for the holder of the stage.
+ * <p>Back ends call {@link #settle} and {@link #fail}; the inherited methods are for users.
  *
  * @param <T> the type of the result
  */
@@ -21,19 +20,16 @@ public class CallbackFuture<T extends @Nullable Object> extends CompletableFutur
     private final Executor executor;
 
     /**
-     * Makes an open result.
+     * Creates an incomplete future.
      *
-     * @param executor runs what hangs on the result; must not refuse a task ({@link CallbackExecutor} never does)
+     * @param executor runs dependent actions; must not reject tasks ({@link CallbackExecutor} never does)
      */
     public CallbackFuture(Executor executor) {
         this.executor = executor;
     }
 
     /**
-     * Ends the call with a result, unless it has ended already.
-     *
-     * @param value the result, null only for a call without one
-     * @return true if this ended it
+     * Completes the future with a value, which is null only for void calls. Returns false if it was already complete.
      */
     public final boolean settle(@Nullable T value) {
         boolean first = settled.complete(value);
@@ -43,12 +39,7 @@ public class CallbackFuture<T extends @Nullable Object> extends CompletableFutur
         return first;
     }
 
-    /**
-     * Ends the call with a failure, unless it has ended already.
-     *
-     * @param failure the reason
-     * @return true if this ended it
-     */
+    /** Completes the future exceptionally. Returns false if it was already complete. */
     public final boolean fail(Throwable failure) {
         boolean first = settled.completeExceptionally(failure);
         if (first) {
@@ -57,11 +48,7 @@ public class CallbackFuture<T extends @Nullable Object> extends CompletableFutur
         return first;
     }
 
-    /**
-     * Tells whether the call has ended, perhaps before its dependents ran.
-     *
-     * @return true if so
-     */
+    /** Returns whether the result is set, even if dependent actions have not run yet. */
     public final boolean isSettled() {
         return settled.isDone();
     }

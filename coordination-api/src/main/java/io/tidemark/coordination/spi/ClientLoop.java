@@ -9,13 +9,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The one thread that owns the state of a back end's client. Tasks are short and never block. Any thread may add tasks;
- * those that come after {@link #shutDown} are dropped, as nobody is left whom they could concern.
+ * The event loop that owns the state of a back end's client. Tasks must be short and must not block. Any thread may
+ * submit tasks; those submitted after {@link #shutDown} are dropped.
  */
 public final class ClientLoop implements Executor {
-    /** A task that waits for its time. */
+    /** A scheduled task. */
     public interface Timer {
-        /** Forgets the task; no effect once it has begun. */
+        /** Cancels the task unless it has started. */
         void cancel();
     }
 
@@ -23,10 +23,10 @@ public final class ClientLoop implements Executor {
     private final Consumer<Throwable> onFault;
 
     /**
-     * Prepares the thread; it begins with the first task.
+     * Creates a loop whose thread starts with the first task.
      *
-     * @param name its name
-     * @param onFault is told, on the thread, what a task threw; that is a broken invariant
+     * @param name the thread name
+     * @param onFault receives, on the loop, anything a task throws; this indicates a broken invariant
      */
     public ClientLoop(String name, Consumer<Throwable> onFault) {
         this.onFault = onFault;
@@ -41,24 +41,12 @@ public final class ClientLoop implements Executor {
         executor.execute(() -> run(task));
     }
 
-    /**
-     * Runs a task later.
-     *
-     * @param delay how much later
-     * @param task the task
-     * @return forgets it when it is not wanted any more
-     */
+    /** Schedules a task to run after a delay. */
     public Timer schedule(Duration delay, Runnable task) {
         return scheduleNs(delay.toNanos(), task);
     }
 
-    /**
-     * Runs a task later.
-     *
-     * @param delayNs nanoseconds from now; not positive means soon
-     * @param task the task
-     * @return forgets it when it is not wanted any more
-     */
+    /** Schedules a task to run after a delay in nanoseconds, or as soon as possible if the delay is not positive. */
     public Timer scheduleNs(long delayNs, Runnable task) {
         ScheduledFuture<?> scheduled = executor.schedule(() -> run(task), delayNs, TimeUnit.NANOSECONDS);
         return () -> scheduled.cancel(false);
@@ -75,11 +63,7 @@ public final class ClientLoop implements Executor {
         }
     }
 
-    /**
-     * Ends the thread once the tasks that wait without a delay have run.
-     *
-     * @param timeout how long to wait for that
-     */
+    /** Stops the thread after the tasks that are already due, waiting for up to the given timeout. */
     public void shutDown(Duration timeout) {
         executor.shutdown();
         if (!Uninterruptibly.await(timeout, executor::awaitTermination)) {

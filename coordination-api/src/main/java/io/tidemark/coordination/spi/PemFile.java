@@ -20,7 +20,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates and the private key in a PEM text. Immutable; what fails here never shows what is in the text. */
+/** Parses certificates and a private key from PEM text. Errors never quote the contents. Immutable. */
 final class PemFile {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
     private static final List<String> KEY_ALGORITHMS = List.of("RSA", "EC", "EdDSA", "DSA");
@@ -29,21 +29,10 @@ final class PemFile {
 
     private final String text;
 
-    /**
-     * Keeps a text.
-     *
-     * @param text PEM blocks, with anything in between
-     */
     PemFile(String text) {
         this.text = text;
     }
 
-    /**
-     * Reads the certificates.
-     *
-     * @return them, in the order of the text, at least one
-     * @throws GeneralSecurityException if there is none, or one is damaged
-     */
     List<Certificate> certificates() throws GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<Certificate> certificates = new ArrayList<>();
@@ -59,14 +48,7 @@ final class PemFile {
         return certificates;
     }
 
-    /**
-     * Reads the private key.
-     *
-     * @param password opens it; null if it is not protected
-     * @return the first private key of the text
-     * @throws IOException if it is damaged
-     * @throws GeneralSecurityException if there is none, it is not PKCS #8, or the password does not open it
-     */
+    /** Returns the first private key, which must be PKCS #8. The password is null for an unencrypted key. */
     PrivateKey privateKey(char @Nullable [] password) throws IOException, GeneralSecurityException {
         Matcher block = BLOCK.matcher(text);
         while (block.find()) {
@@ -75,7 +57,7 @@ final class PemFile {
                     return key(new PKCS8EncodedKeySpec(decode(block.group(2))));
                 }
                 case "ENCRYPTED PRIVATE KEY" -> {
-                    return key(opened(decode(block.group(2)), password));
+                    return key(decrypt(decode(block.group(2)), password));
                 }
                 default -> {
                     if (block.group(1).endsWith("PRIVATE KEY")) {
@@ -91,13 +73,13 @@ final class PemFile {
     private static byte[] decode(String base64) throws GeneralSecurityException {
         try {
             return Base64.getMimeDecoder().decode(base64);
-        } catch (IllegalArgumentException damaged) {
-            // The decoder's own text may quote from the block.
+        } catch (IllegalArgumentException malformed) {
+            // Drop the cause: its message may quote the block.
             throw new GeneralSecurityException("a block of the file is not Base64");
         }
     }
 
-    private static PKCS8EncodedKeySpec opened(byte[] der, char @Nullable [] password)
+    private static PKCS8EncodedKeySpec decrypt(byte[] der, char @Nullable [] password)
             throws IOException, GeneralSecurityException {
         if (password == null) {
             throw new GeneralSecurityException("the private key is protected, and no password was given");
@@ -123,7 +105,8 @@ final class PemFile {
                 return key;
             }
         }
-        throw new GeneralSecurityException("the private key is damaged or of an unknown kind: known=" + KEY_ALGORITHMS);
+        throw new GeneralSecurityException(
+                "the private key is corrupt or uses an unknown algorithm: known=" + KEY_ALGORITHMS);
     }
 
     private static @Nullable PrivateKey keyOrNull(String algorithm, PKCS8EncodedKeySpec encoded)

@@ -13,11 +13,7 @@ public final class SerialExecutor implements Executor {
     private final Executor delegate;
     private boolean scheduled;
 
-    /**
-     * Puts an order on an executor.
-     *
-     * @param delegate where the tasks run
-     */
+    /** Creates a serial executor that runs its tasks on the given delegate. */
     public SerialExecutor(Executor delegate) {
         this.delegate = delegate;
     }
@@ -29,19 +25,15 @@ public final class SerialExecutor implements Executor {
         pump();
     }
 
-    /**
-     * Adds a task without having it run yet: for a caller that holds a lock, which gives the order.
-     *
-     * @param task the task
-     */
+    /** Queues a task without starting it, for callers that order tasks under a lock. Call {@link #pump} afterwards. */
     public void enqueue(Runnable task) {
-        // A lock, because any thread adds; it is held for a few instructions only and never while a task runs.
+        // This lock is never held while a task runs.
         synchronized (tasks) {
             tasks.add(task);
         }
     }
 
-    /** Has the tasks run that were added; to be called without a lock. */
+    /** Starts the queued tasks. Must be called without holding a lock. */
     public void pump() {
         synchronized (tasks) {
             if (scheduled || tasks.isEmpty()) {

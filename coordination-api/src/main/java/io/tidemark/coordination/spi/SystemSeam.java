@@ -14,61 +14,37 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/**
- * The one place of this module that reads the machine's clock, draws random ids, makes threads and reads files with
- * secrets; everything else has them passed in.
- */
+/** This module's single access point to the system clock, random ids, thread creation and secret files. */
 public final class SystemSeam {
     private SystemSeam() {}
 
-    /**
-     * The machine's monotonic clock.
-     *
-     * @return gives nanoseconds from an arbitrary origin
-     */
+    /** Returns the system's monotonic clock, in nanoseconds from an arbitrary origin. */
     public static LongSupplier nanoClock() {
         return System::nanoTime;
     }
 
-    /**
-     * Makes a daemon thread.
-     *
-     * @param name its name, with the name of the client so that leaks can be traced
-     * @param task what it runs
-     * @return the thread, not started
-     */
+    /** Returns an unstarted daemon thread. Include the client name in its name, so that leaks can be traced. */
     public static Thread newDaemonThread(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;
     }
 
-    /**
-     * An executor that pauses before each task, on the machine's clock.
-     *
-     * @param pause how long
-     * @return the executor; it shares one daemon thread of the JDK
-     */
+    /** Returns an executor that delays each task, using the JDK's shared scheduler. */
     public static Executor delayedExecutor(Duration pause) {
         return CompletableFuture.delayedExecutor(pause.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /**
-     * A source of names that nobody else uses.
-     *
-     * @return gives a random id at each call
-     */
+    /** Returns a supplier of random UUIDs. */
     public static Supplier<UUID> randomIds() {
         return UUID::randomUUID;
     }
 
     /**
-     * Reads a small file as text.
+     * Reads a small UTF-8 file.
      *
-     * @param file the file, in UTF-8
-     * @param sizeBytesMax how long it may be
-     * @return its text
-     * @throws IOException if it cannot be read, is longer, or is not UTF-8; names the file and not what is in it
+     * @throws IOException if it is unreadable, larger than {@code sizeBytesMax} or not UTF-8; the message never quotes
+     *     its contents
      */
     public static String readSecret(Path file, int sizeBytesMax) throws IOException {
         return StandardCharsets.UTF_8
@@ -80,10 +56,8 @@ public final class SystemSeam {
     /**
      * Reads a small file.
      *
-     * @param file the file
-     * @param sizeBytesMax how long it may be
-     * @return what is in it
-     * @throws IOException if it cannot be read or is longer; names the file and not what is in it
+     * @throws IOException if it is unreadable or larger than {@code sizeBytesMax}; the message never quotes its
+     *     contents
      */
     public static byte[] readFile(Path file, int sizeBytesMax) throws IOException {
         try (InputStream input = Files.newInputStream(file)) {

@@ -23,12 +23,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and certificates of a TLS configuration, as they were in its files when it was read. A back end reads them
- * anew for each connection, so that renewed ones are taken. Immutable. What fails here names the files, never what is
- * in them.
+ * The keys and certificates loaded from a {@link TlsConfig}. Back ends reload them for each connection to pick up
+ * renewed certificates. Errors never quote file contents. Immutable.
  */
 public final class TlsMaterial {
-    /** How long a file of certificates may be, in bytes. */
     private static final int FILE_SIZE_BYTES_MAX = 16 * 1024 * 1024;
 
     private final X509ExtendedTrustManager trust;
@@ -40,24 +38,22 @@ public final class TlsMaterial {
     }
 
     /**
-     * Reads the files. Blocks for as long as that takes.
+     * Loads the configured files. Blocks.
      *
-     * @param config names them
-     * @return what is in them
-     * @throws CoordinationException if a file cannot be read or used, or a password not be had
+     * @throws CoordinationException if a file or password is unreadable or invalid
      */
     public static TlsMaterial read(TlsConfig config) {
         try {
             X509ExtendedTrustManager checking = trustManager(config.trust());
             return new TlsMaterial(
-                    config.verifyHostname() ? checking : new HostBlindTrust(checking),
+                    config.verifyHostname() ? checking : new NoHostnameTrustManager(checking),
                     config.key().isPresent()
                             ? Optional.of(keyManagers(config.key().get()))
                             : Optional.empty());
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unusable) {
             throw new CoordinationException(
                     "TLS files cannot be used: trust=" + name(config.trust()) + ", key=" + name(config.key())
-                            + "; check that they exist, are readable, of the format given, and the password",
+                            + "; check their paths, permissions, formats and passwords",
                     unusable);
         }
     }
@@ -75,7 +71,7 @@ public final class TlsMaterial {
                 return checking;
             }
         }
-        throw new GeneralSecurityException("the JDK gives no trust manager for certificates");
+        throw new GeneralSecurityException("the JDK provides no X.509 trust manager");
     }
 
     private static KeyStore trustStore(TlsStore store) throws IOException, GeneralSecurityException {
@@ -130,7 +126,7 @@ public final class TlsMaterial {
     }
 
     private static PemFile pem(TlsStore store) throws IOException {
-        // What is not ASCII can only stand between the blocks.
+        // Non-ASCII bytes can occur only between the blocks.
         byte[] text = SystemSeam.readFile(store.file(), FILE_SIZE_BYTES_MAX);
         return new PemFile(new String(text, StandardCharsets.ISO_8859_1));
     }
@@ -139,29 +135,20 @@ public final class TlsMaterial {
         return store.password().map(Secret::reveal).map(String::toCharArray).orElse(null);
     }
 
-    /**
-     * Who decides about the certificates of the service.
-     *
-     * @return compares the host name if the connection asks for that, unless the configuration forbids it
-     */
+    /** Returns the trust manager. It verifies host names if both the connection and the configuration enable that. */
     public X509ExtendedTrustManager trustManager() {
         return trust;
     }
 
-    /**
-     * The client's own key and certificate.
-     *
-     * @return gives them to connections; empty if there are none
-     */
+    /** Returns the key managers for the client certificate, or empty if none is configured. */
     public Optional<KeyManagerFactory> keyManagers() {
         return keys;
     }
 
     /**
-     * Makes what the JDK's own sockets take.
+     * Returns a client context for JDK sockets.
      *
-     * @return a context for clients
-     * @throws CoordinationException if the JDK has no TLS
+     * @throws CoordinationException if the JDK does not support TLS
      */
     public SSLContext context() {
         try {
@@ -171,8 +158,7 @@ public final class TlsMaterial {
             context.init(own, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
-            throw new CoordinationException(
-                    "the JDK cannot encrypt connections; see to its security settings", unusable);
+            throw new CoordinationException("cannot initialize TLS; check the JDK's security settings", unusable);
         }
     }
 }

@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch between a back end and its listener: merges what the listener has not taken yet, drops what it has seen,
- * and calls it serially. The back end gives the snapshot first, then changes in the order of their revisions, and a
- * snapshot again after every gap. Any thread; one caller at a time if the order matters.
+ * Delivers the events of one watch to its listener serially, merging pending changes and dropping duplicates. The back
+ * end supplies a snapshot, then changes in revision order, and a new snapshot after every gap. Thread-safe, but
+ * concurrent callers must order their events themselves.
  *
- * <p>Memory is bounded by the number of live keys and of keys that the listener knows: a key that came and went
- * while the listener was busy leaves nothing behind.
+ * <p>Memory is bounded by the number of keys that exist or are known to the listener. A key that is created and deleted
+ * while the listener is busy is not retained.
  */
 public final class WatchFeed implements Watch {
     private final Key dir;
@@ -40,15 +40,13 @@ public final class WatchFeed implements Watch {
     private final Consumer<WatchFeed> onClose;
     private final CallbackFuture<@Nullable Void> ready;
 
-    /**
-     * Guards all fields below: the back end writes, the callback thread takes. Never held while the listener runs.
-     */
+    /** Guards all fields below. Never held while the listener runs. */
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Condition idle = lock.newCondition();
-    /** The last modification given to this feed, for each live key. */
+    /** The latest revision of each existing key. */
     private final Map<Key, Long> latest = new HashMap<>();
-    /** The live keys as the listener knows them once it has taken everything but {@link #changes}. */
+    /** The keys that exist in the listener's view, before {@link #changes} is delivered. */
     private final Set<Key> known = new HashSet<>();
 
     private final Map<Key, Change> changes = new LinkedHashMap<>();
@@ -61,13 +59,13 @@ public final class WatchFeed implements Watch {
     private @Nullable Thread delivering;
 
     /**
-     * Makes a feed that has delivered nothing.
+     * Creates a feed.
      *
-     * @param dir the top of the subtree
-     * @param listener the receiver
-     * @param config gives the error handler and how long {@link #close} waits
-     * @param callbacks where the listener runs
-     * @param onClose called once by {@link #close}, for the back end to forget this feed
+     * @param dir the root of the subtree
+     * @param listener the listener
+     * @param config supplies the error handler and the timeout of {@link #close}
+     * @param callbacks runs the listener
+     * @param onClose called once by {@link #close}, so that the back end can unregister this feed
      */
     public WatchFeed(
             Key dir,
@@ -84,62 +82,40 @@ public final class WatchFeed implements Watch {
         this.ready = new CallbackFuture<>(callbacks);
     }
 
-    /**
-     * The top of the subtree.
-     *
-     * @return the key that is watched with all below it
-     */
+    /** Returns the root of the watched subtree. */
     public Key dir() {
         return dir;
     }
 
-    /**
-     * Tells whether a key belongs to the watched subtree.
-     *
-     * @param key the key
-     * @return true for the top itself and everything below it
-     */
+    /** Returns whether a key is the root of the watched subtree or one of its descendants. */
     public boolean covers(Key key) {
         return dir.equals(key) || dir.isAncestorOf(key);
     }
 
-    /**
-     * Gives the whole state and calls the listener soon.
-     *
-     * @param state the entries of the subtree
-     */
+    /** Queues a snapshot of the subtree and schedules its delivery. */
     public void snapshot(Listing state) {
         offerSnapshot(state);
         pump();
     }
 
     /**
-     * Gives changes and calls the listener soon.
+     * Queues changes and schedules their delivery.
      *
-     * @param batch the changes in the order of their revisions; keys outside of the subtree are left out
-     * @param atRevision the state of the store that is reached with them
+     * @param batch the changes in revision order; keys outside the subtree are ignored
+     * @param atRevision the store revision after the changes
      */
     public void changes(List<Change> batch, long atRevision) {
         offerChanges(batch, atRevision);
         pump();
     }
 
-    /**
-     * Says that the state may be stale until the next snapshot.
-     *
-     * @param cause why
-     */
+    /** Notifies the listener that its state may be stale until the next snapshot. */
     public void degraded(Throwable cause) {
         offerDegraded(cause);
         pump();
     }
 
-    /**
-     * Like {@link #snapshot}, but leaves the call of the listener to {@link #pump}: for a back end that gives the
-     * state under a lock of its own.
-     *
-     * @param state the entries of the subtree
-     */
+    /** Queues a snapshot without scheduling delivery, for callers that hold a lock. Call {@link #pump} afterwards. */
     public void offerSnapshot(Listing state) {
         lock.lock();
         try {
@@ -163,11 +139,9 @@ public final class WatchFeed implements Watch {
     }
 
     /**
-     * Like {@link #changes}, but leaves the call of the listener to {@link #pump}.
+     * Queues changes like {@link #changes}, but leaves their delivery to {@link #pump}.
      *
-     * @param batch the changes in the order of their revisions
-     * @param atRevision the state of the store that is reached with them
-     * @throws IllegalStateException if no snapshot was given before
+     * @throws IllegalStateException if no snapshot has been supplied
      */
     public void offerChanges(List<Change> batch, long atRevision) {
         lock.lock();
@@ -176,7 +150,7 @@ public final class WatchFeed implements Watch {
                 return;
             }
             if (!started) {
-                throw new IllegalStateException("a watch begins with a snapshot: dir=" + dir);
+                throw new IllegalStateException("a watch must begin with a snapshot: dir=" + dir);
             }
             for (Change change : batch) {
                 if (covers(change.key())) {
@@ -208,11 +182,7 @@ public final class WatchFeed implements Watch {
         }
     }
 
-    /**
-     * Like {@link #degraded}, but leaves the call of the listener to {@link #pump}.
-     *
-     * @param cause why
-     */
+    /** Queues a notification like {@link #degraded}, but leaves its delivery to {@link #pump}. */
     public void offerDegraded(Throwable cause) {
         lock.lock();
         try {
@@ -224,7 +194,7 @@ public final class WatchFeed implements Watch {
         }
     }
 
-    /** Has the listener called soon if there is something for it. */
+    /** Schedules the delivery of any queued events. */
     public void pump() {
         lock.lock();
         try {
@@ -242,7 +212,7 @@ public final class WatchFeed implements Watch {
         return !closed && (snapshot != null || !changes.isEmpty() || degraded != null);
     }
 
-    /** Delivers one event, then makes way for other tasks of the executor before the next. */
+    /** Delivers one event, then yields to the executor's other tasks. */
     private void deliverNext() {
         @Nullable Runnable event;
         lock.lock();
@@ -322,11 +292,7 @@ public final class WatchFeed implements Watch {
         return ready;
     }
 
-    /**
-     * Refuses the watch for good: {@link #ready} fails, or the listener is told if it was ready before.
-     *
-     * @param cause why
-     */
+    /** Rejects the watch: fails {@link #ready} if it is still incomplete, and notifies the listener. */
     public void refuse(Throwable cause) {
         ready.fail(cause);
         degraded(cause);

@@ -19,10 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/**
- * Elections on one thread: every call and callback runs in the caller's thread, pauses end when a test says so, time
- * is virtual. So a test decides the order of everything.
- */
+/** A deterministic, single-threaded election harness with a virtual clock. The test decides when retries run. */
 final class ElectionBench implements AutoCloseable {
     static final Key ELECTION = Key.of("/election");
     static final Key TERM = Key.of("/election_epoch");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The election when calls fail, outcomes are unknown, or operators meddle. */
+/** Elections under failed calls, unknown outcomes and manual changes to the keys. */
 final class ElectionFaultTest {
     private static final LeaderElection.Mode NAME = LeaderElection.Mode.BY_NAME;
 
@@ -66,10 +66,10 @@ final class ElectionFaultTest {
         }
     }
 
-    // The answer to the winning request is lost: the leader recognises its own write, and no term is wasted.
+    // No term is skipped.
     @ParameterizedTest
     @EnumSource
-    void shouldRecogniseItsOwnWriteWhenTheAnswerIsLost(LeaderElection.Mode mode) {
+    void shouldRecogniseItsOwnWriteWhenTheReplyIsLost(LeaderElection.Mode mode) {
         for (int lost = 1; lost <= winningTxn(mode); lost++) {
             try (ElectionBench bench = new ElectionBench(mode)) {
                 Coordination client = bench.connect();
@@ -126,7 +126,7 @@ final class ElectionFaultTest {
         }
     }
 
-    // A candidate withdraws while a try of its is open: whenever that is applied, nothing is left behind.
+    // The unresolved attempt leaves no key behind, whenever it is applied.
     @ParameterizedTest
     @EnumSource
     void shouldLeaveNothingBehindWhenWithdrawnWithAnOpenTry(LeaderElection.Mode mode) {
@@ -189,10 +189,10 @@ final class ElectionFaultTest {
         }
     }
 
-    // CO-05: somebody deletes the leader's key by hand. The leader notices, and the next one has the next term.
+    // CO-05: an operator deletes the leader key. The successor gets the next term.
     @ParameterizedTest
     @EnumSource
-    void shouldGiveUpWhenItsKeyIsDeleted(LeaderElection.Mode mode) {
+    void shouldStopLeadingWhenItsKeyIsDeleted(LeaderElection.Mode mode) {
         try (ElectionBench bench = new ElectionBench(mode)) {
             Coordination client = bench.connect();
             Coordination operator = bench.connect();
@@ -209,7 +209,7 @@ final class ElectionFaultTest {
         }
     }
 
-    // CO-05: somebody writes to the leader's key by hand. The leader gives up and takes its key away.
+    // CO-05: an operator overwrites the leader key. The leader resigns and deletes it.
     @ParameterizedTest
     @EnumSource
     void shouldResignWhenItsKeyIsOverwritten(LeaderElection.Mode mode) {
@@ -225,7 +225,7 @@ final class ElectionFaultTest {
         }
     }
 
-    // The watch is a hint only: a failed look at the key is tried again.
+    // The watch is only a hint, so the read must be retried.
     @ParameterizedTest
     @EnumSource
     void shouldVerifyAgainWhenAReadFails(LeaderElection.Mode mode) {
@@ -241,7 +241,7 @@ final class ElectionFaultTest {
         }
     }
 
-    // CO-03: a resignation that fails leaves a key of our own session; standing again removes it and wins.
+    // CO-03: a failed resignation leaves a key of this session, which the next campaign deletes.
     @ParameterizedTest
     @EnumSource
     void shouldReplaceItsOwnStaleKey(LeaderElection.Mode mode) {
@@ -259,10 +259,9 @@ final class ElectionFaultTest {
         }
     }
 
-    // Lost answers on the way out: the key is gone, and the resignation completes.
     @ParameterizedTest
     @EnumSource
-    void shouldSettleAResignationWithoutAnAnswer(LeaderElection.Mode mode) {
+    void shouldCompleteAResignationWhoseReplyIsLost(LeaderElection.Mode mode) {
         try (ElectionBench bench = new ElectionBench(mode)) {
             Coordination client = bench.connect();
             Leadership leadership = Await.value(bench.campaign(client, openSession(client)));
@@ -273,10 +272,9 @@ final class ElectionFaultTest {
         }
     }
 
-    // A campaign outlives a broken connection.
     @ParameterizedTest
     @EnumSource
-    void shouldGoOnAfterADisconnect(LeaderElection.Mode mode) {
+    void shouldKeepCampaigningAfterADisconnect(LeaderElection.Mode mode) {
         try (ElectionBench bench = new ElectionBench(mode)) {
             Coordination client = bench.connect();
             Session session = openSession(client);
@@ -310,7 +308,7 @@ final class ElectionFaultTest {
             IllegalStateException noNumber =
                     Await.failure(IllegalStateException.class, bench.campaign(client, openSession(client)));
             assertEquals(
-                    "the term key does not hold a number: key=/election_epoch, value=x; give it one",
+                    "the term key does not hold a number: key=/election_epoch, value=x; set it to a decimal number",
                     noNumber.getMessage());
         }
         try (ElectionBench bench = new ElectionBench(mode)) {

@@ -21,9 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Elections under a seeded storm of faults: whatever happens, terms and fences hold, and in the end somebody leads.
- */
+/** Elections under seeded random faults: terms and fencing hold, and a leader is eventually elected. */
 final class ElectionSimulationTest {
     private static final int SEEDS = 30;
     private static final int STEPS = 150;
@@ -94,10 +92,10 @@ final class ElectionSimulationTest {
                 }
                 for (int step = 0; step < STEPS; step++) {
                     disturb(candidates.get(random.nextInt(CANDIDATES)));
-                    standAgain();
+                    campaignAgain();
                     check();
                 }
-                calmDown();
+                healAndAwaitLeader();
             }
         }
 
@@ -129,8 +127,7 @@ final class ElectionSimulationTest {
             }
         }
 
-        /** A candidate whose campaign or leadership is over stands again, with a new session if needed. */
-        private void standAgain() {
+        private void campaignAgain() {
             for (Candidate candidate : candidates) {
                 if (!candidate.isOver() || !candidate.reachable) {
                     continue;
@@ -173,8 +170,8 @@ final class ElectionSimulationTest {
             outsider.close();
         }
 
-        /** After all faults are gone, one candidate leads within a bounded time, and nobody else holds it up. */
-        private void calmDown() {
+        /** Clears all faults and expects a leader within a bounded time. */
+        private void healAndAwaitLeader() {
             for (Candidate candidate : candidates) {
                 bench.store.faults().deliverDelayed(candidate.client);
                 bench.store.faults().clear(candidate.client);
@@ -182,7 +179,7 @@ final class ElectionSimulationTest {
                 candidate.reachable = true;
             }
             for (int round = 0; round < 40; round++) {
-                standAgain();
+                campaignAgain();
                 bench.endPauses();
                 bench.pass(Duration.ofMillis(500));
                 check();
@@ -190,7 +187,7 @@ final class ElectionSimulationTest {
             long leaders = candidates.stream()
                     .filter(candidate -> ElectionBench.leads(candidate.campaign))
                     .count();
-            assertEquals(1, leaders, () -> "somebody must lead in the end: " + describe());
+            assertEquals(1, leaders, () -> "a candidate must lead in the end: " + describe());
         }
 
         private String describe() {

@@ -9,16 +9,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A folder in memory that crashes at a step; each byte written, each force, each rename and so on is a step. After the
- * crash every call fails, and the test goes on with what survived: all that was written, if only the process died, or
- * only what was forced, if the machine did. Safe for use from any thread.
+ * An in-memory directory that crashes at a chosen step (a byte written, an fsync, a rename and so on), after which
+ * every call fails. A process kill preserves all writes; a power failure only the fsynced ones. Thread-safe.
  */
 final class FaultyDirectory implements StoreDirectory {
     /** No crash. */
     static final long NEVER = Long.MAX_VALUE;
 
     private final Map<String, Content> files = new HashMap<>();
-    private final Map<String, Content> forcedNames = new HashMap<>();
+    private final Map<String, Content> syncedNames = new HashMap<>();
     private final List<DiskOutput> outputs = new ArrayList<>();
     private long stepsLeft;
     private long steps;
@@ -28,52 +27,47 @@ final class FaultyDirectory implements StoreDirectory {
     /** The bytes of a file. */
     private static final class Content {
         private byte[] written = new byte[0];
-        private int forcedSize;
+        private int syncedSize;
     }
 
     private FaultyDirectory(long crashAtStep) {
         this.stepsLeft = crashAtStep;
     }
 
-    /** An empty folder that crashes at a step; the first one is number 0. */
+    /** Steps are numbered from 0. */
     static FaultyDirectory crashingAt(long step) {
         return new FaultyDirectory(step);
     }
 
-    /** An empty folder that works. */
     static FaultyDirectory working() {
         return new FaultyDirectory(NEVER);
     }
 
-    /** What a kill -9 leaves. */
     synchronized FaultyDirectory afterKill() {
         FaultyDirectory left = working();
         files.forEach((name, content) -> left.put(name, content.written));
         return left;
     }
 
-    /** The least that a power failure leaves: what was forced. */
+    /** Keeps only fsynced data. */
     synchronized FaultyDirectory afterPowerFailure() {
         FaultyDirectory left = working();
-        forcedNames.forEach((name, content) -> left.put(name, Arrays.copyOf(content.written, content.forcedSize)));
+        syncedNames.forEach((name, content) -> left.put(name, Arrays.copyOf(content.written, content.syncedSize)));
         return left;
     }
 
-    /** Puts a file there, with these bytes. */
     synchronized void put(String name, byte[] bytes) {
         Content content = new Content();
         content.written = bytes.clone();
-        content.forcedSize = bytes.length;
+        content.syncedSize = bytes.length;
         files.put(name, content);
-        forcedNames.put(name, content);
+        syncedNames.put(name, content);
     }
 
-    /** Has the folder crash after some more steps. */
     synchronized void crashAfter(long more) {
         stepsLeft = more;
     }
 
-    /** How many steps there were. */
     synchronized long steps() {
         return steps;
     }
@@ -82,7 +76,6 @@ final class FaultyDirectory implements StoreDirectory {
         return locked;
     }
 
-    /** How many files were not closed. */
     synchronized long openOutputs() {
         return outputs.stream().filter(output -> output.open).count();
     }
@@ -141,8 +134,8 @@ final class FaultyDirectory implements StoreDirectory {
     @Override
     public synchronized void force() throws IOException {
         step();
-        forcedNames.clear();
-        forcedNames.putAll(files);
+        syncedNames.clear();
+        syncedNames.putAll(files);
     }
 
     @Override
@@ -178,7 +171,7 @@ final class FaultyDirectory implements StoreDirectory {
         public void force() throws IOException {
             synchronized (FaultyDirectory.this) {
                 step();
-                content.forcedSize = content.written.length;
+                content.syncedSize = content.written.length;
             }
         }
 

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What a journal finds again after a crash at every byte and step, and what it makes of damage. */
+/** Journal recovery after a crash at every byte and step, and detection of corruption. */
 final class JournalTest {
     private static final long COMPACTION_SIZE_BYTES = 300;
     private static final int COMMITS = 12;
@@ -42,19 +42,19 @@ final class JournalTest {
 
     /** A store that writes to a journal, and what it knows to be durable. */
     private static final class Writer {
-        private final StoreDirectory folder;
+        private final StoreDirectory directory;
         private final TreeMap<String, Entry> state = new TreeMap<>();
         private final TreeMap<String, Entry> attempted = new TreeMap<>();
         private Map<String, String> durable = new TreeMap<>();
         private long durableRevision;
         private int compactions;
 
-        Writer(StoreDirectory folder) {
-            this.folder = folder;
+        Writer(StoreDirectory directory) {
+            this.directory = directory;
         }
 
         void run() throws IOException {
-            try (Journal journal = Journal.open(folder, COMPACTION_SIZE_BYTES)) {
+            try (Journal journal = Journal.open(directory, COMPACTION_SIZE_BYTES)) {
                 long revision = journal.recovered().revision();
                 durableRevision = revision;
                 for (int i = 0; i < COMMITS; i++) {
@@ -105,12 +105,12 @@ final class JournalTest {
         complete.run();
         assertTrue(complete.compactions > 1, "compactions=" + complete.compactions);
         for (long step = 0; step < whole.steps(); step++) {
-            FaultyDirectory folder = FaultyDirectory.crashingAt(step);
-            Writer writer = new Writer(folder);
+            FaultyDirectory directory = FaultyDirectory.crashingAt(step);
+            Writer writer = new Writer(directory);
             assertThrows(Exception.class, writer::run, "step=" + step);
-            assertEquals(0, folder.openOutputs(), "step=" + step);
-            checkFound(writer, folder.afterKill(), "killed at step=" + step);
-            checkFound(writer, folder.afterPowerFailure(), "without power at step=" + step);
+            assertEquals(0, directory.openOutputs(), "step=" + step);
+            checkFound(writer, directory.afterKill(), "killed at step=" + step);
+            checkFound(writer, directory.afterPowerFailure(), "without power at step=" + step);
         }
     }
 
@@ -130,11 +130,11 @@ final class JournalTest {
         byte[] content = journalOfThree();
         byte[] torn = Arrays.copyOf(content, content.length - 1);
         for (long step = 0; step < 2_000; step++) {
-            FaultyDirectory folder = FaultyDirectory.crashingAt(step);
-            folder.put(Journal.FILE, torn);
-            boolean opened = opens(folder);
-            Map<String, String> killed = found(folder.afterKill());
-            assertEquals(killed, found(folder.afterPowerFailure()), "step=" + step);
+            FaultyDirectory directory = FaultyDirectory.crashingAt(step);
+            directory.put(Journal.FILE, torn);
+            boolean opened = opens(directory);
+            Map<String, String> killed = found(directory.afterKill());
+            assertEquals(killed, found(directory.afterPowerFailure()), "step=" + step);
             assertEquals(Set.of("/key/2", "/key/3"), killed.keySet());
             if (opened) {
                 return;
@@ -143,8 +143,8 @@ final class JournalTest {
         throw new AssertionError("the opening takes more steps than the test allows");
     }
 
-    private static boolean opens(FaultyDirectory folder) throws IOException {
-        try (Journal journal = Journal.open(folder, COMPACTION_SIZE_BYTES)) {
+    private static boolean opens(FaultyDirectory directory) throws IOException {
+        try (Journal journal = Journal.open(directory, COMPACTION_SIZE_BYTES)) {
             return journal.recovered().revision() > 0;
         } catch (CoordinationException crashed) {
             assertTrue(String.valueOf(crashed.getMessage()).contains("planned crash"), crashed.getMessage());
@@ -152,79 +152,80 @@ final class JournalTest {
         }
     }
 
-    private static Map<String, String> found(FaultyDirectory folder) throws IOException {
-        try (Journal journal = Journal.open(folder, COMPACTION_SIZE_BYTES)) {
+    private static Map<String, String> found(FaultyDirectory directory) throws IOException {
+        try (Journal journal = Journal.open(directory, COMPACTION_SIZE_BYTES)) {
             return texts(journal.recovered().entries());
         }
     }
 
     /** A journal of a snapshot and three commits. */
     private static byte[] journalOfThree() throws IOException {
-        FaultyDirectory folder = FaultyDirectory.working();
-        try (Journal journal = Journal.open(folder, 1 << 20)) {
+        FaultyDirectory directory = FaultyDirectory.working();
+        try (Journal journal = Journal.open(directory, 1 << 20)) {
             for (int i = 2; i < 5; i++) {
                 journal.append(i, List.of(put("/key/" + i, "value " + i, i, OptionalLong.empty())));
             }
         }
-        return Objects.requireNonNull(folder.read(Journal.FILE));
+        return Objects.requireNonNull(directory.read(Journal.FILE));
     }
 
     private static CoordinationException rejected(byte[] content) {
-        FaultyDirectory folder = FaultyDirectory.working();
-        folder.put(Journal.FILE, content);
+        FaultyDirectory directory = FaultyDirectory.working();
+        directory.put(Journal.FILE, content);
         CoordinationException corruption = assertThrows(
-                CoordinationException.class, () -> Journal.open(folder, 1 << 20).close());
-        assertFalse(folder.isLocked(), "a refused folder is given up");
-        assertTrue(Arrays.equals(content, readBack(folder)), "a refused folder is left as it is");
+                CoordinationException.class,
+                () -> Journal.open(directory, 1 << 20).close());
+        assertFalse(directory.isLocked(), "a rejected directory is unlocked");
+        assertTrue(Arrays.equals(content, readBack(directory)), "a rejected directory is unchanged");
         return corruption;
     }
 
-    private static byte[] readBack(FaultyDirectory folder) {
+    private static byte[] readBack(FaultyDirectory directory) {
         try {
-            return Objects.requireNonNull(folder.read(Journal.FILE));
+            return Objects.requireNonNull(directory.read(Journal.FILE));
         } catch (IOException failed) {
             throw new AssertionError(failed);
         }
     }
 
-    // One flipped bit anywhere, in the last frame too, is told and not taken for a torn tail.
+    // A flipped bit, even in the last frame, must not be mistaken for a torn tail.
     @Test
     void shouldReportEveryFlippedBit() throws Exception {
         byte[] content = journalOfThree();
         for (int at = 0; at < content.length; at++) {
             for (int bit = 0; bit < Byte.SIZE; bit++) {
-                byte[] damaged = content.clone();
-                damaged[at] ^= (byte) (1 << bit);
-                String text = String.valueOf(rejected(damaged).getMessage());
-                assertTrue(text.startsWith("the journal of a local: store is damaged: "), text);
+                byte[] corrupt = content.clone();
+                corrupt[at] ^= (byte) (1 << bit);
+                String text = String.valueOf(rejected(corrupt).getMessage());
+                assertTrue(text.startsWith("the journal of a local: store is corrupt: "), text);
                 assertTrue(text.contains("file=/faulty/coordination.journal, position="), text);
             }
         }
     }
 
     @Test
-    void shouldSayWhereTheDamageIsAndWhatToDo() throws Exception {
+    void shouldReportThePositionOfCorruptionWithAdvice() throws Exception {
         byte[] content = journalOfThree();
         content[content.length - 1] ^= 1;
         String text = String.valueOf(rejected(content).getMessage());
         assertTrue(
-                text.matches("the journal of a local: store is damaged: the checksum of a frame is wrong: frame=3,"
+                text.matches("the journal of a local: store is corrupt: the checksum of a frame is wrong: frame=3,"
                         + " expected=0x[0-9a-f]+, actual=0x[0-9a-f]+, file=/faulty/coordination.journal,"
                         + " position=\\d+, sizeBytes=" + content.length
-                        + "; nothing was changed: restore the folder from a backup, or begin anew with an empty one"),
+                        + "; nothing was changed: restore the directory from a backup, or start with an empty one"),
                 text);
     }
 
-    // Cut anywhere behind the snapshot: what is whole before the cut is found.
+    // Truncates at every position after the snapshot.
     @Test
-    void shouldCutATornTail() throws Exception {
+    void shouldTruncateATornTail() throws Exception {
         byte[] content = journalOfThree();
         int snapshotEnd = JournalFrame.FILE_HEADER_SIZE_BYTES + JournalFrame.HEADER_SIZE_BYTES + 17;
         for (int size = snapshotEnd; size < content.length; size++) {
-            FaultyDirectory folder = FaultyDirectory.working();
-            folder.put(Journal.FILE, Arrays.copyOf(content, size));
+            FaultyDirectory directory = FaultyDirectory.working();
+            directory.put(Journal.FILE, Arrays.copyOf(content, size));
             int whole = (size - snapshotEnd) * 3 / (content.length - snapshotEnd);
-            assertEquals(whole, found(folder).size(), "size=" + size);
+            assertEquals(whole, found(directory).size(), "size=" + size);
         }
         for (int size = 0; size < snapshotEnd; size++) {
             rejected(Arrays.copyOf(content, size));
@@ -233,17 +234,17 @@ final class JournalTest {
 
     // A power failure may leave the size of a file without its bytes: a tail of zeros was never acknowledged.
     @Test
-    void shouldCutATailThatWasNeverWritten() throws Exception {
+    void shouldTruncateAnUnwrittenTail() throws Exception {
         byte[] content = journalOfThree();
         FaultyDirectory longer = FaultyDirectory.working();
         longer.put(Journal.FILE, Arrays.copyOf(content, content.length + 700));
         assertEquals(3, found(longer).size());
-        FaultyDirectory folder = FaultyDirectory.working();
-        try (Journal journal = Journal.open(folder, 1 << 20)) {
+        FaultyDirectory directory = FaultyDirectory.working();
+        try (Journal journal = Journal.open(directory, 1 << 20)) {
             journal.append(2, List.of(put("/small", "s", 2, OptionalLong.empty())));
             journal.append(3, List.of(put("/large", "l".repeat(2_000), 3, OptionalLong.empty())));
         }
-        byte[] hole = Objects.requireNonNull(folder.read(Journal.FILE));
+        byte[] hole = Objects.requireNonNull(directory.read(Journal.FILE));
         Arrays.fill(hole, 512, 1024, (byte) 0);
         FaultyDirectory half = FaultyDirectory.working();
         half.put(Journal.FILE, hole);
@@ -265,15 +266,15 @@ final class JournalTest {
     // A file that is left from an interrupted compaction counts for nothing.
     @Test
     void shouldIgnoreAnUnfinishedNextFile() throws Exception {
-        FaultyDirectory folder = FaultyDirectory.working();
-        folder.put(Journal.FILE, journalOfThree());
-        folder.put(Journal.NEXT_FILE, new byte[] {1, 2, 3});
-        assertEquals(3, found(folder).size());
-        assertNull(folder.read(Journal.NEXT_FILE));
-        assertNotNull(folder.read(Journal.FILE));
+        FaultyDirectory directory = FaultyDirectory.working();
+        directory.put(Journal.FILE, journalOfThree());
+        directory.put(Journal.NEXT_FILE, new byte[] {1, 2, 3});
+        assertEquals(3, found(directory).size());
+        assertNull(directory.read(Journal.NEXT_FILE));
+        assertNotNull(directory.read(Journal.FILE));
     }
 
-    // The format is fixed: a folder of this version must be readable for ever.
+    // The format is fixed: a directory of this version must be readable for ever.
     @Test
     void shouldWriteTheFormatThatIsDocumented() {
         byte[] frame = new JournalFrame(
@@ -291,16 +292,16 @@ final class JournalTest {
     // Snapshots of more than one frame are read back whole.
     @Test
     void shouldReadALargeSnapshot() throws Exception {
-        FaultyDirectory folder = FaultyDirectory.working();
+        FaultyDirectory directory = FaultyDirectory.working();
         TreeMap<String, Entry> large = new TreeMap<>();
         for (int i = 0; i < 10; i++) {
             Change.Put put = (Change.Put) put("/k" + i, "x".repeat(100_000), 1, OptionalLong.empty());
             large.put(put.key().path(), put.entry());
         }
-        try (Journal journal = Journal.open(folder, 1 << 20)) {
+        try (Journal journal = Journal.open(directory, 1 << 20)) {
             journal.compact(2, large.values());
             assertFalse(journal.isCompactionDue());
         }
-        assertEquals(texts(large), found(folder));
+        assertEquals(texts(large), found(directory));
     }
 }

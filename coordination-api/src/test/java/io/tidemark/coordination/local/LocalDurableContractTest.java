@@ -6,13 +6,13 @@ import io.tidemark.coordination.HostSafetyCases;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract on the back end of this process with its store in a folder on the disk, on a virtual clock. */
+/** The contract on the durable in-process back end, on a virtual clock. */
 final class LocalDurableContractTest extends CoordinationContract implements HostSafetyCases {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Override
     protected CoordinationFixture openFixture() {
-        return LocalFixture.durable(new DiskDirectory(folder));
+        return LocalFixture.durable(new DiskDirectory(directory));
     }
 }

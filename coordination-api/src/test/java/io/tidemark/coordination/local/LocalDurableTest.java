@@ -33,7 +33,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store in a folder: what survives the process, who may open it, and what a broken disk does. */
+/** Persistence, locking and disk failures of a durable store. */
 final class LocalDurableTest {
     private static final Duration TTL = Duration.ofSeconds(6);
     private static final LocalStore.DurableLimits LIMITS = new LocalStore.DurableLimits(10_000, 400);
@@ -41,10 +41,10 @@ final class LocalDurableTest {
             CoordinationConfig.builder().callbackExecutor(Runnable::run).build();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Coordination openDisk() {
-        return Coordinations.open(folder.resolve("c").toUri().toString().replace("file:", "local:"), DIRECT);
+        return Coordinations.open(directory.resolve("c").toUri().toString().replace("file:", "local:"), DIRECT);
     }
 
     private static LocalStore open(FaultyDirectory at) {
@@ -68,7 +68,7 @@ final class LocalDurableTest {
         return versions;
     }
 
-    // Opened again: keys that stay are there as they were; those of sessions are gone; revisions and ids go on.
+    // Persistent keys survive, ephemeral keys do not, and revisions and session ids keep increasing.
     @Test
     void shouldKeepKeysAndEndSessionsOverARestart() {
         Version version;
@@ -99,9 +99,9 @@ final class LocalDurableTest {
         try (Coordination first = openDisk()) {
             CoordinationException rejected = assertThrows(CoordinationException.class, this::openDisk);
             assertEquals(
-                    "the folder of a local: store is in use: folder=" + folder.resolve("c")
-                            + "; only one process may have it open: end the other one, give this one a folder of its"
-                            + " own, or use a coordination server for several",
+                    "the directory of a local: store is in use: directory=" + directory.resolve("c")
+                            + "; only one process may have it open: stop the other one, choose another directory, "
+                            + "or use a coordination server",
                     rejected.getMessage());
             committed(first.commit(put("/still", 1)));
         }
@@ -109,12 +109,12 @@ final class LocalDurableTest {
     }
 
     @Test
-    void shouldRejectWhatIsNoDirectory() throws Exception {
-        Path file = Files.writeString(folder.resolve("c"), "a file");
+    void shouldRejectARegularFile() throws Exception {
+        Path file = Files.writeString(directory.resolve("c"), "a file");
         CoordinationException rejected = assertThrows(CoordinationException.class, this::openDisk);
         assertTrue(
                 String.valueOf(rejected.getMessage())
-                        .startsWith("the folder of a local: store cannot be opened: folder=" + file + ", reason="),
+                        .startsWith("cannot open the directory of a local: store: directory=" + file + ", reason="),
                 rejected.getMessage());
     }
 
@@ -123,7 +123,7 @@ final class LocalDurableTest {
         try (Coordination client = openDisk()) {
             committed(client.commit(put("/a", 1)));
         }
-        Path journal = folder.resolve("c").resolve(Journal.FILE);
+        Path journal = directory.resolve("c").resolve(Journal.FILE);
         byte[] bytes = Files.readAllBytes(journal);
         bytes[20] ^= 1;
         Files.write(journal, bytes);
@@ -137,12 +137,13 @@ final class LocalDurableTest {
 
     @Test
     void shouldRejectPathsThatAreNotAbsolute() {
-        for (String uri : List.of("local:folder", "local:./folder", "local://host/folder", "local:/", "local:/a?b")) {
+        for (String uri :
+                List.of("local:directory", "local:./directory", "local://host/directory", "local:/", "local:/a?b")) {
             IllegalArgumentException rejected =
                     assertThrows(IllegalArgumentException.class, () -> Coordinations.open(uri, DIRECT));
             assertEquals(
-                    "a local: store is in memory or in a folder with an absolute path: uri=" + uri
-                            + "; write local: or such as local:/var/lib/tidemark/coordination",
+                    "a local: URI must have an absolute directory path or none: uri=" + uri
+                            + "; use local: or a URI such as local:/var/lib/tidemark/coordination",
                     rejected.getMessage());
         }
     }
@@ -177,7 +178,7 @@ final class LocalDurableTest {
         }
     }
 
-    /** Commits one after the other until the folder crashes; gives how each call ended. */
+    /** Commits one after the other until the directory crashes; gives how each call ended. */
     private static List<Throwable> run(FaultyDirectory at, Map<String, Version> acknowledged) {
         List<Throwable> ends = new ArrayList<>();
         try (LocalStore store = open(at);
@@ -200,7 +201,7 @@ final class LocalDurableTest {
 
     // The disk fails: the write on its way is unknown, sessions end, watches are stale, everything later fails.
     @Test
-    void shouldFailForGoodAfterAFailedWrite() {
+    void shouldFailPermanentlyAfterAFailedWrite() {
         FaultyDirectory disk = FaultyDirectory.working();
         try (LocalStore store = open(disk);
                 Coordination client = store.connect(DIRECT)) {
@@ -212,17 +213,17 @@ final class LocalDurableTest {
                     client.commit(put("/b", 1)), client.get(Key.of("/a"), ReadMode.LOCAL), client.openSession(TTL))) {
                 ConnectionLostException failure = Await.failure(ConnectionLostException.class, later);
                 assertEquals(
-                        "the local: store has failed and stays closed to all calls: folder=/faulty,"
+                        "the local: store has failed and rejects all calls: directory=/faulty,"
                                 + " reason=java.io.IOException: planned crash;"
-                                + " see to the disk, then close the store and open it anew",
+                                + " check the disk, then close and reopen the store",
                         failure.getMessage());
             }
         }
         assertEquals(0, disk.openOutputs());
-        assertTrue(!disk.isLocked(), "the folder is given up");
+        assertTrue(!disk.isLocked(), "the directory is unlocked");
     }
 
-    // Many writers: their commits share forces, and the journal does not grow without end.
+    // Concurrent commits share fsyncs.
     @Test
     void shouldGroupCommitsAndBoundTheJournal() throws Exception {
         FaultyDirectory disk = FaultyDirectory.working();
@@ -247,13 +248,13 @@ final class LocalDurableTest {
     }
 
     @Test
-    void shouldRejectToGrowBeyondItsLimit() {
+    void shouldRejectWritesBeyondTheSizeLimit() {
         try (LocalStore store = open(FaultyDirectory.working());
                 Coordination client = store.connect(DIRECT)) {
             committed(client.commit(put("/a", 9_996)));
             TooLargeException full = Await.failure(TooLargeException.class, client.commit(put("/bb", 0)));
             assertEquals(
-                    "the local: store is full: folder=/faulty, sizeBytes=9998, sizeBytesMax=10000;"
+                    "the local: store is full: directory=/faulty, sizeBytes=9998, sizeBytesMax=10000;"
                             + " delete keys, or use a coordination server",
                     full.getMessage());
             committed(client.commit(put("/b", 0)));

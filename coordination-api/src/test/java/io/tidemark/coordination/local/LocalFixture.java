@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/** The back end of this process under the contract, on a virtual clock or in real time, in memory or in a folder. */
+/** The back end of this process under the contract, on a virtual clock or in real time, in memory or in a directory. */
 final class LocalFixture implements CoordinationFixture {
     private final List<Coordination> clients = new CopyOnWriteArrayList<>();
     private final LocalStore store;
@@ -29,24 +29,24 @@ final class LocalFixture implements CoordinationFixture {
         this.passTime = passTime;
     }
 
-    /** In memory; time stands still but for passTime. */
+    /** In memory; only passTime advances the clock. */
     static LocalFixture virtual() {
         VirtualClock clock = new VirtualClock();
         return virtual(LocalStore.create(clock), clock);
     }
 
-    /** In a folder; time stands still but for passTime. */
-    static LocalFixture durable(StoreDirectory folder) {
+    /** Durable; only passTime advances the clock. */
+    static LocalFixture durable(StoreDirectory directory) {
         VirtualClock clock = new VirtualClock();
         LocalStore.DurableLimits limits = new LocalStore.DurableLimits(1L << 28, 16 * 1024);
-        return virtual(LocalStore.open(clock, false, folder, limits), clock);
+        return virtual(LocalStore.open(clock, false, directory, limits), clock);
     }
 
     private static LocalFixture virtual(LocalStore store, VirtualClock clock) {
         return new LocalFixture(store, clock, Duration.ofSeconds(6), () -> {
             clock.advance(Duration.ofMillis(50));
             store.tick();
-            // In a folder, renewals are confirmed by the journal's thread: the clock must not run away from it.
+            // In a directory, renewals are confirmed by the journal's thread: the clock must not run away from it.
             CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
             store.locked(after -> after.add(() -> caughtUp.complete(true)));
             Await.value(caughtUp);

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the in-memory back end does beyond the contract: virtual time, faults, sharing. */
+/** Virtual time, fault injection and sharing in the in-memory back end. */
 final class LocalStoreTest {
     private static final Duration TTL = Duration.ofSeconds(6);
     private static final Key KEY = Key.of("/key");
@@ -41,7 +41,7 @@ final class LocalStoreTest {
     }
 
     private static <T> T done(CompletionStage<T> stage) {
-        assertTrue(stage.toCompletableFuture().isDone(), "the store must answer at once");
+        assertTrue(stage.toCompletableFuture().isDone(), "the store must reply immediately");
         return Await.value(stage);
     }
 
@@ -115,7 +115,7 @@ final class LocalStoreTest {
         }
     }
 
-    // The whole process stood still for longer than the ttl: the session is over before anything succeeds.
+    // After a stall longer than the TTL, the session expires before any call succeeds.
     @Test
     void shouldExpireOnWakeAfterAStall() {
         try (LocalStore store = LocalStore.create(clock);

@@ -34,7 +34,7 @@ final class BackendSessionTest {
             .operationTimeout(Duration.ofMillis(20))
             .build();
 
-    /** A session whose service never answers its end. */
+    /** A session whose close is never confirmed. */
     private final class TestSession extends BackendSession {
         private final List<State> ended = new ArrayList<>();
 

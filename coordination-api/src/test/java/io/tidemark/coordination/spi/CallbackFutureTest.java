@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-/** Where results call back, and who may wait for them. */
+/** Callback threading and blocking waits. */
 final class CallbackFutureTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
 
@@ -35,7 +35,7 @@ final class CallbackFutureTest {
         assertEquals("value", future.get());
         assertEquals("value", future.get(1, TimeUnit.SECONDS));
         assertTrue(future.isSettled());
-        assertFalse(dependent.isDone(), "what hangs on the result waits for the executor");
+        assertFalse(dependent.isDone(), "a dependent stage waits for the executor");
         tasks.remove().run();
         assertEquals(List.of("value"), seen);
         assertTrue(tasks.isEmpty());

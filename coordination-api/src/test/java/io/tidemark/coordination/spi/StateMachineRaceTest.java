@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Case 59: threads that race through the state machines which all back ends share; what they race for has one end. */
+/** Case 59: racing threads drive the shared state machines to exactly one final state. */
 final class StateMachineRaceTest {
     private static final int ROUNDS = 300;
     private static final int THREADS = 4;
@@ -116,7 +116,7 @@ final class StateMachineRaceTest {
         }
     }
 
-    // A result and a failure at once: one of them wins for everybody.
+    // A result races with a failure, and all observers see the same winner.
     @Test
     void shouldSettleACallOnce() {
         for (int round = 0; round < ROUNDS; round++) {

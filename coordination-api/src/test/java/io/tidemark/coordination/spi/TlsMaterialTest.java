@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys and certificates from all formats of files, and what is told of those that cannot be used. */
+/** Loading keys and certificates in every format, and errors for unusable files. */
 final class TlsMaterialTest {
     private static final String HIDDEN = "hush-55";
     /** Made by openssl genpkey for this test alone; it opens nothing. */
@@ -42,13 +42,13 @@ final class TlsMaterialTest {
             """;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private TestIdentity identity;
 
     @BeforeEach
     void make() {
-        identity = TestIdentity.create(folder, "own", "ip:127.0.0.1");
+        identity = TestIdentity.create(directory, "own", "ip:127.0.0.1");
     }
 
     private static PrivateKey key(TlsStore store) {
@@ -87,8 +87,8 @@ final class TlsMaterialTest {
     @Test
     void shouldOpenAProtectedKey() throws Exception {
         String certificate = Files.readString(identity.certificatePem());
-        Path open = Files.writeString(folder.resolve("open.pem"), certificate + OPEN_KEY);
-        Path file = Files.writeString(folder.resolve("protected.pem"), certificate + PROTECTED_KEY);
+        Path open = Files.writeString(directory.resolve("open.pem"), certificate + OPEN_KEY);
+        Path file = Files.writeString(directory.resolve("protected.pem"), certificate + PROTECTED_KEY);
         assertArrayEquals(
                 key(TlsStore.of(open)).getEncoded(),
                 key(TlsStore.of(file, Secret.of(HIDDEN))).getEncoded());
@@ -103,8 +103,8 @@ final class TlsMaterialTest {
 
     @Test
     void shouldTrustAllCertificatesOfAFile() throws Exception {
-        TestIdentity other = TestIdentity.create(folder, "other", "ip:127.0.0.1");
-        Path bundle = folder.resolve("bundle.crt");
+        TestIdentity other = TestIdentity.create(directory, "other", "ip:127.0.0.1");
+        Path bundle = directory.resolve("bundle.crt");
         Files.writeString(
                 bundle,
                 "# ours\n" + Files.readString(identity.certificatePem()) + "# and theirs\n"
@@ -118,24 +118,23 @@ final class TlsMaterialTest {
 
     @Test
     void shouldTellWhichFileCannotBeUsed() throws Exception {
-        Path empty = Files.writeString(folder.resolve("empty.pem"), "nothing");
+        Path empty = Files.writeString(directory.resolve("empty.pem"), "nothing");
         assertTrue(problem(TlsConfig.ofTrust(TlsStore.of(empty))).contains("trust=PEM " + empty));
         TlsConfig noKey = TlsConfig.ofJdkTrust().withKey(TlsStore.of(identity.certificatePem()));
         assertTrue(problem(noKey).contains("key=PEM " + identity.certificatePem()));
         TlsStore closed = TlsStore.of(identity.pkcs12(), Secret.of("wrong"));
         assertTrue(problem(TlsConfig.ofTrust(closed)).contains("trust=PKCS12 " + identity.pkcs12()));
-        // A store with a private key vouches for nobody.
+        // A key store has no trusted certificates.
         TlsStore own = TlsStore.of(identity.pkcs12(), Secret.of(TestIdentity.PASSWORD));
         assertTrue(problem(TlsConfig.ofTrust(own)).contains("trust=PKCS12 " + identity.pkcs12()));
-        Path missing = folder.resolve("missing.p12");
+        Path missing = directory.resolve("missing.p12");
         assertTrue(problem(TlsConfig.ofTrust(TlsStore.of(missing))).contains(missing.toString()));
     }
 
-    // A key in the older forms is told how to be converted.
     @Test
     void shouldTellHowToConvertAnOldKey() throws Exception {
         String old = Files.readString(identity.bothPem()).replace("PRIVATE KEY", "EC PRIVATE KEY");
-        Path file = Files.writeString(folder.resolve("old.pem"), old);
+        Path file = Files.writeString(directory.resolve("old.pem"), old);
         CoordinationException rejected = assertThrows(
                 CoordinationException.class,
                 () -> TlsMaterial.read(TlsConfig.ofJdkTrust().withKey(TlsStore.of(file))));

@@ -34,7 +34,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** How a feed merges what its listener has not taken yet; the listener runs when the test says so. */
+/** Merging of undelivered events. The test decides when the listener runs. */
 final class WatchFeedTest {
     private static final Key DIR = Key.of("/w");
 
@@ -190,7 +190,7 @@ final class WatchFeedTest {
     }
 
     @Test
-    void shouldFallSilentWithClose() {
+    void shouldDeliverNothingAfterClose() {
         WatchFeed feed = feed(telling);
         feed.snapshot(new Listing(1, List.of()));
         feed.close();

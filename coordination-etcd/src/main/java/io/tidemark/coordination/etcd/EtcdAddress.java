@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Where the members of a cluster are, and what stands before each key. Immutable.
+ * A parsed {@code etcd://} URI.
  *
  * @param members the members in the order in which they are tried, at least one
  * @param prefix such as {@code /tidemark}; empty for none
@@ -19,14 +19,8 @@ record EtcdAddress(List<Member> members, String prefix) {
     private static final int MEMBERS_MAX = 64;
     private static final String FORM = "use etcd://host:2379,host:2379/prefix";
 
-    /**
-     * The address of one member for clients.
-     *
-     * @param host name or number, an IPv6 number in brackets
-     * @param port its port
-     */
+    /** The client endpoint of one member. An IPv6 host includes its brackets. */
     record Member(String host, int port) {
-        /** {@return the name or number as the resolver takes it} */
         String plainHost() {
             return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
         }
@@ -37,35 +31,24 @@ record EtcdAddress(List<Member> members, String prefix) {
         }
     }
 
-    /**
-     * Keeps a copy of the members.
-     *
-     * @param members the members
-     * @param prefix what stands before each key
-     */
     EtcdAddress {
         members = List.copyOf(members);
     }
 
-    /**
-     * Reads an address such as {@code etcd://h1:2379,h2:2379/prefix}. The port may be left out.
-     *
-     * @param uri the address
-     * @return its parts
-     * @throws IllegalArgumentException if the URI is not understood; user-info is refused and never repeated
-     */
+    /** Parses {@code etcd://h1:2379,h2:2379/prefix}; ports are optional. User info is rejected and never echoed. */
     static EtcdAddress parse(URI uri) {
         String authority = uri.getRawAuthority();
         if (authority == null || authority.isEmpty()) {
             throw new IllegalArgumentException("etcd address names no member; " + FORM);
         }
         if (authority.indexOf('@') >= 0) {
-            throw new IllegalArgumentException("etcd address holds credentials, which do not belong into a URI;"
-                    + " remove what stands before the '@' and give them by the configuration");
+            throw new IllegalArgumentException(
+                    "etcd address must not contain credentials; remove the part before the '@' and set "
+                            + "them in the configuration");
         }
         if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
             throw new IllegalArgumentException(
-                    "etcd address has a query or fragment, which it does not know: uri=" + uri + "; " + FORM);
+                    "etcd address must not have a query or fragment: uri=" + uri + "; " + FORM);
         }
         List<Member> members = new ArrayList<>();
         for (String member : authority.split(",", -1)) {
@@ -101,7 +84,6 @@ record EtcdAddress(List<Member> members, String prefix) {
         return Key.of(path).path();
     }
 
-    /** {@return the members as text, for messages} */
     String servers() {
         return members.stream().map(Member::toString).collect(Collectors.joining(","));
     }

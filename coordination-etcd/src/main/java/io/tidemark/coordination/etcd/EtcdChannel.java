@@ -14,10 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The connection to one member. Requests are never sent twice by it. Owned by the loop; what the network thread
- * receives is handed over to the loop in order.
- */
+/** A gRPC channel to one member. Never resends a request. Confined to the loop, which receives replies in order. */
 final class EtcdChannel {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> HAS_LEADER =
@@ -28,87 +25,41 @@ final class EtcdChannel {
     private final EtcdAddress.Member member;
     private @Nullable String token;
 
-    /**
-     * Wraps a channel that connects with its first request.
-     *
-     * @param channel to one member
-     * @param loop receives what comes back
-     * @param member named in messages
-     */
     EtcdChannel(ManagedChannel channel, ClientLoop loop, EtcdAddress.Member member) {
         this.channel = channel;
         this.loop = loop;
         this.member = member;
     }
 
-    /** {@return the member} */
     EtcdAddress.Member member() {
         return member;
     }
 
-    /**
-     * Sets what proves who the client is.
-     *
-     * @param given the token that the member gave for the password
-     */
     void token(String given) {
         token = given;
     }
 
-    /**
-     * Receives what comes back on a stream, on the loop.
-     *
-     * @param <R> the type of an answer
-     */
+    /** Receives the replies of a stream, on the loop. */
     interface Receiver<R> {
-        /**
-         * An answer came.
-         *
-         * @param answer the answer
-         */
-        void onAnswer(R answer);
+        void onResponse(R response);
 
-        /**
-         * Nothing more comes.
-         *
-         * @param status why
-         */
         void onEnd(Status status);
     }
 
-    /**
-     * Sends one request that has one answer.
-     *
-     * @param method what to call
-     * @param request what to send
-     * @param timeoutNs how long to wait for the answer
-     * @param onReply is given the end, on the loop
-     * @param <Q> the type of the request
-     * @param <R> the type of the answer
-     * @return the request under way
-     */
-    <Q, R> EtcdRequest ask(MethodDescriptor<Q, R> method, Q request, long timeoutNs, Consumer<EtcdReply<R>> onReply) {
+    /** Sends a request that has a single reply. {@code onReply} runs on the loop. */
+    <Q, R> EtcdRequest call(MethodDescriptor<Q, R> method, Q request, long timeoutNs, Consumer<EtcdReply<R>> onReply) {
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNs, TimeUnit.NANOSECONDS);
         return new Single<>(method, options, onReply).send(request);
     }
 
-    /**
-     * Opens a stream with one request and many answers. The requesting side stays open until it is cancelled.
-     *
-     * @param method what to call
-     * @param request what to send
-     * @param receiver is given the answers, on the loop
-     * @param <Q> the type of the request
-     * @param <R> the type of an answer
-     * @return the stream
-     */
+    /** Opens a stream with one request and many replies. The client side stays open until it is cancelled. */
     <Q, R> EtcdRequest open(MethodDescriptor<Q, R> method, Q request, Receiver<R> receiver) {
         return new Stream<>(method, receiver).send(request);
     }
 
     private Metadata headers() {
         Metadata headers = new Metadata();
-        // A member that is cut off from the others answers so at once, and ends streams that would be silent for ever.
+        // Makes a member without a leader fail requests immediately and close streams that would otherwise hang.
         headers.put(HAS_LEADER, "true");
         String proof = token;
         if (proof != null) {
@@ -117,21 +68,15 @@ final class EtcdChannel {
         return headers;
     }
 
-    /**
-     * Runs something once when the connection, which must have answered, is there no more.
-     *
-     * @param task runs on the loop
-     */
+    /** Runs a task on the loop when the connection is lost. The connection must have been established. */
     void whenLost(Runnable task) {
         channel.notifyWhenStateChanged(ConnectivityState.READY, () -> loop.execute(task));
     }
 
-    /** Ends the connection and fails what is under way. */
     void close() {
         channel.shutdownNow();
     }
 
-    /** What all requests have in common. */
     private abstract class Request<Q, R> extends ClientCall.Listener<R> implements EtcdRequest {
         private final ClientCall<Q, R> call;
         private volatile boolean handedOver;
@@ -150,7 +95,6 @@ final class EtcdChannel {
             }));
         }
 
-        /** Begins to send, with room for some answers. */
         void start(Q request, int replies, boolean more) {
             call.start(this, headers());
             call.request(replies);
@@ -166,7 +110,7 @@ final class EtcdChannel {
 
         @Override
         public void cancel() {
-            call.cancel("given up by the client", null);
+            call.cancel("cancelled by the client", null);
         }
 
         @Override
@@ -175,10 +119,9 @@ final class EtcdChannel {
         }
     }
 
-    /** One request, one answer. */
     private final class Single<Q, R> extends Request<Q, R> {
         private final Consumer<EtcdReply<R>> onReply;
-        private volatile @Nullable R answer;
+        private volatile @Nullable R response;
 
         Single(MethodDescriptor<Q, R> method, CallOptions options, Consumer<EtcdReply<R>> onReply) {
             super(method, options);
@@ -192,17 +135,16 @@ final class EtcdChannel {
 
         @Override
         public void onMessage(R message) {
-            answer = message;
+            response = message;
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            EtcdReply<R> reply = new EtcdReply<>(status, answer, maybeSent());
+            EtcdReply<R> reply = new EtcdReply<>(status, response, maybeSent());
             loop.execute(() -> onReply.accept(reply));
         }
     }
 
-    /** One request, many answers. */
     private final class Stream<Q, R> extends Request<Q, R> {
         private final Receiver<R> receiver;
 
@@ -219,8 +161,8 @@ final class EtcdChannel {
         @Override
         public void onMessage(R message) {
             loop.execute(() -> {
-                receiver.onAnswer(message);
-                // One at a time: what the loop has not taken yet is held back at the member.
+                receiver.onResponse(message);
+                // Flow control: request the next message only after the loop has handled this one.
                 nextReply();
             });
         }

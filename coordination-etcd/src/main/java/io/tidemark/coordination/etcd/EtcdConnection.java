@@ -25,31 +25,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection of a client to one member of the cluster, and to the next when that one fails. It is up when the
- * member has taken the password, if there is one, and has answered a read for which it needs the quorum. gRPC would
- * wait up to two minutes between attempts, so each attempt here is a channel of its own. Owned by the loop.
- *
+ * A client's connection to one member, with failover to the next. It is up once the member has authenticated the client
+ * and served a quorum read. Each attempt uses a new channel, because gRPC backs off for up to two minutes. Confined to
+ * the loop.
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>when</th></tr>
- * <tr><td>IDLE</td><td>TRYING</td><td>somebody needs the connection</td></tr>
- * <tr><td>TRYING</td><td>UP</td><td>the member answered</td></tr>
- * <tr><td>TRYING</td><td>TRYING</td><td>it did not; with the next member, after a pause that doubles</td></tr>
- * <tr><td>TRYING</td><td>IDLE</td><td>access was denied; who waits is told so</td></tr>
- * <tr><td>UP</td><td>TRYING</td><td>the connection broke, or the member has no quorum or owes an answer</td></tr>
+ * <tr><td>IDLE</td><td>TRYING</td><td>a call, session or watch needs the connection</td></tr>
+ * <tr><td>TRYING</td><td>UP</td><td>the member replied</td></tr>
+ * <tr><td>TRYING</td><td>TRYING</td><td>it did not; the next member is tried, with exponential backoff</td></tr>
+ * <tr><td>TRYING</td><td>IDLE</td><td>access was denied; waiting operations fail</td></tr>
+ * <tr><td>UP</td><td>TRYING</td><td>the connection broke, the member lost its quorum, or a request timed out</td></tr>
  * <tr><td>any</td><td>CLOSED</td><td>the client is closed</td></tr>
  * </table>
  */
 final class EtcdConnection {
     private static final long PAUSE_NS_MIN = 20_000_000L;
     private static final long PAUSE_NS_MAX = 500_000_000L;
-    /** A connection that lived this long is no sign of a member that accepts and drops connections. */
+    /** A connection that lasts this long resets the backoff. */
     private static final long LASTING_NS = 5_000_000_000L;
 
     private final EtcdContext context;
     private final EtcdNetwork network;
     private final EtcdTls tls;
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
+    private final Queue<Waiter> waiting = new ArrayDeque<>();
     private final Set<Listener> listeners = new LinkedHashSet<>();
     private State state = State.IDLE;
     private @Nullable EtcdChannel channel;
@@ -65,109 +64,63 @@ final class EtcdConnection {
         CLOSED
     }
 
-    /** Something that needs the connection. */
-    interface Waiting {
-        /** {@return whether it does not need it any more} */
-        boolean isOver();
+    /** An operation that waits for the connection. */
+    interface Waiter {
+        boolean isDone();
 
-        /**
-         * The connection is up.
-         *
-         * @param channel takes requests
-         */
-        void go(EtcdChannel channel);
+        void run(EtcdChannel channel);
 
-        /**
-         * There will be no connection.
-         *
-         * @param cause why
-         */
-        void refuse(CoordinationException cause);
+        void reject(CoordinationException cause);
     }
 
-    /** Is told what happens to the connection. */
+    /** Receives connection state changes. */
     interface Listener {
-        /**
-         * It is up, or up again.
-         *
-         * @param channel takes requests
-         */
         void onUp(EtcdChannel channel);
 
-        /**
-         * It is lost.
-         *
-         * @param cause why
-         */
         void onDown(ConnectionLostException cause);
 
-        /**
-         * The cluster denies access; there is no further attempt until somebody needs the connection.
-         *
-         * @param cause why
-         */
+        /** Called when access is denied. The next attempt is made only on demand. */
         void onDenied(CoordinationException cause);
     }
 
-    /**
-     * Prepares the connection; it is made by the first use.
-     *
-     * @param context what the parts of a client share
-     * @param network makes channels
-     */
     EtcdConnection(EtcdContext context, EtcdNetwork network) {
         this.context = context;
         this.network = network;
         this.tls = new EtcdTls(context.config().tls());
     }
 
-    /**
-     * Has a listener told what happens; at once if the connection is up. Makes the connection if nobody has yet.
-     *
-     * @param listener the listener
-     */
+    /** Adds a listener and notifies it immediately if the connection is up; otherwise starts connecting. */
     void add(Listener listener) {
         listeners.add(listener);
         EtcdChannel open = channel;
         if (state == State.UP && open != null) {
             listener.onUp(open);
         } else {
-            demand();
+            ensureConnecting();
         }
     }
 
-    /**
-     * Forgets a listener.
-     *
-     * @param listener the listener
-     */
     void remove(Listener listener) {
         listeners.remove(listener);
     }
 
-    /** Makes the connection, if it is not being made. */
-    void demand() {
+    void ensureConnecting() {
         if (state == State.IDLE) {
             state = State.TRYING;
             attempt();
         }
     }
 
-    /**
-     * Runs something with the connection: at once if it is up, else when it is.
-     *
-     * @param next what waits
-     */
-    void whenUp(Waiting next) {
+    void whenUp(Waiter next) {
         EtcdChannel open = channel;
         if (state == State.CLOSED) {
-            next.refuse(closedException());
+            next.reject(closedException());
         } else if (state == State.UP && open != null) {
-            next.go(open);
+            next.run(open);
         } else {
-            waiting.removeIf(Waiting::isOver);
+            waiting.removeIf(Waiter::isDone);
             waiting.add(next);
-            demand();
+            ensureConnecting();
         }
     }
 
@@ -208,10 +161,10 @@ final class EtcdConnection {
             denied(unusable);
             return;
         }
-        ask(tried, AuthGrpc.getAuthenticateMethod(), request, reply -> {
-            AuthenticateResponse answer = reply.value();
-            if (reply.outcome() == EtcdReply.Outcome.OK && answer != null) {
-                tried.token(answer.getToken());
+        call(tried, AuthGrpc.getAuthenticateMethod(), request, reply -> {
+            AuthenticateResponse response = reply.value();
+            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
+                tried.token(response.getToken());
                 probe(tried);
             } else if (EtcdErrors.isAuthOff(reply.status())) {
                 probe(tried);
@@ -225,13 +178,13 @@ final class EtcdConnection {
         KeyRange all = context.keys().below(Key.ROOT);
         RangeRequest request =
                 RangeRequest.newBuilder().setKey(all.from()).setCountOnly(true).build();
-        ask(tried, KVGrpc.getRangeMethod(), request, reply -> {
-            RangeResponse answer = reply.value();
-            if (reply.outcome() == EtcdReply.Outcome.OK && answer != null) {
-                context.saw(answer.getHeader().getRevision());
+        call(tried, KVGrpc.getRangeMethod(), request, reply -> {
+            RangeResponse response = reply.value();
+            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
+                context.observeRevision(response.getHeader().getRevision());
                 up(tried);
             } else if (reply.status().getCode() == Status.Code.PERMISSION_DENIED) {
-                // The user may have a part of the keys only; each call learns for itself what it may do.
+                // The user may be authorized for only some keys, so let each call succeed or fail individually.
                 up(tried);
             } else {
                 failed(reply.status(), "connect");
@@ -239,11 +192,11 @@ final class EtcdConnection {
         });
     }
 
-    /** Asks during an attempt, and hears nothing when the attempt is over. */
-    private <Q, R> void ask(
+    /** Sends a request for a connection attempt, ignoring the reply if that attempt has ended. */
+    private <Q, R> void call(
             EtcdChannel tried, MethodDescriptor<Q, R> method, Q request, Consumer<EtcdReply<R>> onReply) {
         long timeoutNs = context.config().connectTimeout().toNanos();
-        tried.ask(method, request, timeoutNs, reply -> {
+        tried.call(method, request, timeoutNs, reply -> {
             if (channel == tried && state == State.TRYING) {
                 onReply.accept(reply);
             }
@@ -278,10 +231,10 @@ final class EtcdConnection {
     }
 
     private void rejectWaiting(CoordinationException cause) {
-        List<Waiting> rejected = new ArrayList<>(waiting);
+        List<Waiter> rejected = new ArrayList<>(waiting);
         waiting.clear();
-        for (Waiting each : rejected) {
-            each.refuse(cause);
+        for (Waiter each : rejected) {
+            each.reject(cause);
         }
     }
 
@@ -302,22 +255,17 @@ final class EtcdConnection {
                 listener.onUp(tried);
             }
         }
-        List<Waiting> released = new ArrayList<>(waiting);
+        List<Waiter> released = new ArrayList<>(waiting);
         waiting.clear();
-        for (Waiting each : released) {
-            if (!each.isOver()) {
+        for (Waiter each : released) {
+            if (!each.isDone()) {
                 // Waits again if the connection was lost meanwhile.
                 whenUp(each);
             }
         }
     }
 
-    /**
-     * The connection is of no use any more.
-     *
-     * @param failed the connection that is meant; no effect if there is another by now
-     * @param why what is wrong with it
-     */
+    /** Fails over to the next member, unless the failed channel has already been replaced. */
     void lost(EtcdChannel failed, String why) {
         if (channel != failed || state != State.UP) {
             return;
@@ -328,33 +276,30 @@ final class EtcdConnection {
             pauseNs = 0;
         }
         retry();
-        ConnectionLostException cause = new ConnectionLostException("etcd is out of reach: member=" + failed.member()
-                + ", why=" + why + ", servers=" + servers() + "; trying again");
+        ConnectionLostException cause = new ConnectionLostException("etcd is unreachable: member=" + failed.member()
+                + ", reason=" + why + ", servers=" + servers() + "; retrying");
         for (Listener listener : List.copyOf(listeners)) {
             listener.onDown(cause);
         }
     }
 
-    /** The member owes answers for longer than the deadline of a call. */
-    void unanswered() {
+    void onNoReply() {
         EtcdChannel silent = channel;
         if (silent != null) {
-            lost(silent, "it does not answer in time");
+            lost(silent, "request timed out");
         }
     }
 
-    /** {@return the connection, if it is up} */
     Optional<EtcdChannel> ifUp() {
         return state == State.UP ? Optional.ofNullable(channel) : Optional.empty();
     }
 
-    /** {@return whether there is another member to turn to} */
     boolean hasAlternative() {
         return context.address().members().size() > 1;
     }
 
-    /** Nobody new is waited for: what waits for the connection is refused if it is not up. */
-    void giveUpWaiting() {
+    /** Stops connecting and fails the waiting operations, unless the connection is up. */
+    void stopConnecting() {
         if (state != State.UP) {
             state = State.CLOSED;
             dropChannel();
@@ -362,7 +307,6 @@ final class EtcdConnection {
         }
     }
 
-    /** Closes the connection for good. */
     void close() {
         state = State.CLOSED;
         ClientLoop.Timer pending = timer;

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A client of etcd. Any thread; what it does is done on its loop. */
+/** The etcd implementation of {@link Coordination}. Thread-safe; all work runs on its loop. */
 final class EtcdCoordination implements Coordination {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdCoordination.class);
     private static final Set<Capability> CAPABILITIES =
@@ -47,39 +47,34 @@ final class EtcdCoordination implements Coordination {
     private final EtcdContext context;
     private final EtcdNetwork network;
     private final EtcdConnection connection;
-    private final EtcdCalls calls;
     private final EtcdRequests requests;
     private final EtcdReads reads;
     private final EtcdTransactions transactions;
-    /** Sessions whose leases were not given back yet; owned by the loop. */
+    /** Sessions whose leases have not been revoked yet. Confined to the loop. */
     private final Set<EtcdSession> sessions = new HashSet<>();
-    /** Owned by the loop. */
+    /** Confined to the loop. */
     private final Map<WatchFeed, EtcdWatch> watches = new HashMap<>();
 
     private final Set<WatchFeed> feeds = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CountDownLatch sessionsGone = new CountDownLatch(1);
 
-    /**
-     * Makes a client; it connects with the first call.
-     *
-     * @param address where the members are
-     * @param config how to use them
-     */
     EtcdCoordination(EtcdAddress address, CoordinationConfig config) {
         this.context = new EtcdContext(address, config, this::onFault);
         this.network = new EtcdNetwork(config);
         this.connection = new EtcdConnection(context, network);
-        this.calls =
-                new EtcdCalls(context.loop(), context.callbacks(), config, address.servers(), connection::unanswered);
         this.requests = new EtcdRequests(context, connection);
         this.reads = new EtcdReads(context, requests);
         this.transactions = new EtcdTransactions(context, requests);
     }
 
+    private <T> EtcdCall<T> startCall(Object operation, boolean write) {
+        return context.calls().start(new EtcdCall<T>(context.calls(), operation, write, connection::onNoReply));
+    }
+
     private void onLoop(EtcdCall<?> call, Runnable task) {
         context.loop().execute(() -> {
-            if (!call.isOver()) {
+            if (!call.isDone()) {
                 task.run();
             }
         });
@@ -87,16 +82,16 @@ final class EtcdCoordination implements Coordination {
 
     @Override
     public CompletionStage<Session> openSession(Duration ttl) {
-        Duration wish = limits().clampTtl(ttl);
-        long seconds = wish.plusNanos(999_999_999).toSeconds();
-        EtcdCall<Session> call = calls.write("open session ttl=" + wish);
+        Duration requestedTtl = limits().clampTtl(ttl);
+        long seconds = requestedTtl.plusNanos(999_999_999).toSeconds();
+        EtcdCall<Session> call = startCall("open session ttl=" + requestedTtl, /* write= */ true);
         LeaseGrantRequest request =
                 LeaseGrantRequest.newBuilder().setTTL(seconds).build();
         onLoop(
                 call,
-                () -> requests.send(call, LeaseGrpc.getLeaseGrantMethod(), request, (answer, sentNs) -> {
-                    Duration granted = Duration.ofSeconds(answer.getTTL());
-                    beginSession(call, answer.getID(), granted, sentNs);
+                () -> requests.send(call, LeaseGrpc.getLeaseGrantMethod(), request, (response, sentNs) -> {
+                    Duration granted = Duration.ofSeconds(response.getTTL());
+                    beginSession(call, response.getID(), granted, sentNs);
                 }));
         return call.stage();
     }
@@ -108,7 +103,7 @@ final class EtcdCoordination implements Coordination {
         sessions.add(opened);
         opened.start();
         if (!call.settle(opened)) {
-            // Nobody waits any more: the lease is given back.
+            // The call has already ended, so revoke the lease.
             opened.closeOnLoop();
         }
     }
@@ -123,7 +118,7 @@ final class EtcdCoordination implements Coordination {
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
         limits().check(key);
-        EtcdCall<Optional<Entry>> call = calls.read("get key=" + key);
+        EtcdCall<Optional<Entry>> call = startCall("get key=" + key, /* write= */ false);
         onLoop(call, () -> reads.get(call, key, mode));
         return call.stage();
     }
@@ -131,7 +126,7 @@ final class EtcdCoordination implements Coordination {
     @Override
     public CompletionStage<Listing> list(Key dir, ReadMode mode) {
         limits().check(dir);
-        EtcdCall<Listing> call = calls.read("list dir=" + dir);
+        EtcdCall<Listing> call = startCall("list dir=" + dir, /* write= */ false);
         onLoop(call, () -> reads.list(call, dir, mode));
         return call.stage();
     }
@@ -140,7 +135,7 @@ final class EtcdCoordination implements Coordination {
     public CompletionStage<TxnResult> commit(Txn txn) {
         limits().check(txn);
         List<EtcdSession> owners = owners(txn);
-        EtcdCall<TxnResult> call = calls.write(txn);
+        EtcdCall<TxnResult> call = startCall(txn, /* write= */ true);
         onLoop(call, () -> transactions.commit(call, txn, owners));
         return call.stage();
     }
@@ -151,7 +146,7 @@ final class EtcdCoordination implements Coordination {
             if (op.kind() != TxnOp.Kind.CREATE_EPHEMERAL) {
                 continue;
             }
-            if (!(op.session() instanceof EtcdSession session) || !session.isOf(context)) {
+            if (!(op.session() instanceof EtcdSession session) || !session.belongsTo(context.calls())) {
                 throw new IllegalArgumentException("ephemeral key names a session of another client: key=" + op.key()
                         + ", session=" + op.session());
             }
@@ -208,14 +203,15 @@ final class EtcdCoordination implements Coordination {
         for (WatchFeed feed : feeds) {
             feed.close();
         }
-        calls.close();
+        // Only the loop knows which requests were sent.
+        context.calls().close(context.loop());
         context.loop().execute(this::closeSessions);
         awaitSessionsGone(timeout);
         context.loop().execute(connection::close);
         context.loop().shutDown(timeout);
         if (!Uninterruptibly.await(timeout, this::shutDownNetwork)) {
             LOG.warn(
-                    "network thread of an etcd client did not end in time: servers={}, waited={}",
+                    "Timed out stopping the etcd client's network thread: servers={}, waited={}",
                     context.address().servers(),
                     timeout);
         }
@@ -231,7 +227,7 @@ final class EtcdCoordination implements Coordination {
     }
 
     private void closeSessions() {
-        connection.giveUpWaiting();
+        connection.stopConnecting();
         for (EtcdSession session : List.copyOf(sessions)) {
             session.closeOnLoop();
         }
@@ -243,24 +239,23 @@ final class EtcdCoordination implements Coordination {
     private void awaitSessionsGone(Duration timeout) {
         if (!Uninterruptibly.await(timeout, sessionsGone::await)) {
             LOG.warn(
-                    "leases of an etcd client were not given back in time and end by themselves: servers={},"
-                            + " waited={}",
+                    "Timed out revoking etcd leases, which will expire after their TTL: servers={}," + " waited={}",
                     context.address().servers(),
                     timeout);
         }
     }
 
-    /** A task of the loop threw: what it left behind cannot be trusted, so this client ends here and now. */
+    /** Closes the client after a loop task throws, because its state can no longer be trusted. */
     private void onFault(Throwable fault) {
         if (closed.get()) {
             LOG.warn(
-                    "coordination client failed while it was closed: servers={}",
+                    "Coordination client failed while closing: servers={}",
                     context.address().servers(),
                     fault);
             return;
         }
         LOG.error(
-                "coordination client has a broken invariant and ends; open a new one: servers={}",
+                "Closing the coordination client after an internal error; open a new one: servers={}",
                 context.address().servers(),
                 fault);
         for (EtcdSession session : List.copyOf(sessions)) {

@@ -7,15 +7,13 @@ import io.tidemark.coordination.Credentials;
 import java.net.URI;
 
 /**
- * Opens {@code etcd://h1:2379,h2:2379/prefix}. The prefix may be left out; it stands before each key in etcd. Any
- * thread.
+ * The provider for {@code etcd://h1:2379,h2:2379/prefix}. The optional prefix is prepended to every key. Thread-safe.
  *
- * <p>How the configuration is used: the connect timeout is what one member is given to accept a connection, take the
- * password and answer a first read; then the next member is tried. Credentials are a user of etcd and its password;
- * TLS takes PEM and PKCS12 files.
+ * <p>The connect timeout bounds connecting to a member, authenticating and a first read; after it the next member is
+ * tried. Credentials are an etcd user and password. TLS supports PEM and PKCS12 files.
  */
 public final class EtcdCoordinationProvider implements CoordinationProvider {
-    /** Makes the provider; it has no state. */
+    /** Creates the provider; called by {@link java.util.ServiceLoader}. */
     public EtcdCoordinationProvider() {}
 
     @Override
@@ -28,7 +26,7 @@ public final class EtcdCoordinationProvider implements CoordinationProvider {
         config.credentials()
                 .filter(given -> given.method() != Credentials.Method.PASSWORD)
                 .ifPresent(other -> {
-                    throw new IllegalArgumentException("etcd knows users by their passwords only: method="
+                    throw new IllegalArgumentException("etcd supports only password authentication: method="
                             + other.method() + "; use Credentials.password");
                 });
         return new EtcdCoordination(EtcdAddress.parse(uri), config);

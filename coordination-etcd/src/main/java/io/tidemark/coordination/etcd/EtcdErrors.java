@@ -10,12 +10,9 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Turns etcd's verdicts into failures. etcd tells some of them apart by their texts only, which are part of its
- * interface. Pure.
- */
+/** Maps gRPC statuses to exceptions. Some etcd errors differ only in their messages, which are part of its API. */
 final class EtcdErrors {
-    /** The token was given by a member that has restarted, or has run out. */
+    /** The token has expired or its issuer has restarted. Nothing was applied. */
     private static final List<String> STALE_TOKEN = List.of("invalid auth token", "revision of auth store is old");
 
     private static final List<String> WRONG_CREDENTIALS =
@@ -30,61 +27,31 @@ final class EtcdErrors {
 
     private EtcdErrors() {}
 
-    private static boolean says(Status status, List<String> texts) {
+    private static boolean mentions(Status status, List<String> texts) {
         String description = status.getDescription();
         return description != null && texts.stream().anyMatch(description::contains);
     }
 
-    /**
-     * Tells whether a new token is needed; nothing was applied then.
-     *
-     * @param status the verdict
-     * @return true if so
-     */
     static boolean isStaleToken(Status status) {
-        return says(status, STALE_TOKEN);
+        return mentions(status, STALE_TOKEN);
     }
 
-    /**
-     * Tells whether the cluster works without users.
-     *
-     * @param status the verdict on an authentication
-     * @return true if so
-     */
     static boolean isAuthOff(Status status) {
-        return says(status, AUTH_OFF);
+        return mentions(status, AUTH_OFF);
     }
 
-    /**
-     * Tells whether a lease is not there; nothing was applied then.
-     *
-     * @param status the verdict
-     * @return true if so
-     */
     static boolean isLeaseGone(Status status) {
-        return status.getCode() == Status.Code.NOT_FOUND && says(status, LEASE_GONE);
+        return status.getCode() == Status.Code.NOT_FOUND && mentions(status, LEASE_GONE);
     }
 
-    /**
-     * Tells whether a revision cannot be read any more.
-     *
-     * @param status the verdict
-     * @return true if so
-     */
     static boolean isCompacted(Status status) {
-        return says(status, COMPACTED);
+        return mentions(status, COMPACTED);
     }
 
-    /**
-     * Tells whether the user, the password, a certificate or the permissions are not good enough.
-     *
-     * @param status the verdict
-     * @return true if so
-     */
     static boolean isDenied(Status status) {
         return switch (status.getCode()) {
             case PERMISSION_DENIED, UNAUTHENTICATED -> !isStaleToken(status);
-            case INVALID_ARGUMENT, FAILED_PRECONDITION -> says(status, WRONG_CREDENTIALS);
+            case INVALID_ARGUMENT, FAILED_PRECONDITION -> mentions(status, WRONG_CREDENTIALS);
             case UNAVAILABLE, UNKNOWN, INTERNAL -> isCausedByTls(status.getCause());
             default -> false;
         };
@@ -93,7 +60,7 @@ final class EtcdErrors {
     private static boolean isCausedByTls(@Nullable Throwable failure) {
         Throwable cause = failure;
         for (int i = 0; i < CAUSES_MAX && cause != null; i++) {
-            // A connection that breaks during a handshake is no verdict; an alert or a bad certificate is.
+            // A TLS alert or bad certificate is a rejection; a connection lost during the handshake is not.
             String text = String.valueOf(cause.getMessage());
             if (cause instanceof GeneralSecurityException
                     || (cause instanceof SSLException && text.contains("alert"))) {
@@ -104,49 +71,28 @@ final class EtcdErrors {
         return false;
     }
 
-    /**
-     * A member refused a request; nothing was applied.
-     *
-     * @param status the verdict
-     * @param what what was asked for
-     * @param servers whom
-     * @return the failure
-     */
     static CoordinationException rejected(Status status, String what, String servers) {
-        String where = "verdict=" + verdict(status) + ", call=" + what + ", servers=" + servers;
+        String where = "status=" + describe(status) + ", call=" + what + ", servers=" + servers;
         if (isDenied(status)) {
             return denied(status, what, servers);
         }
-        if (says(status, TOO_LARGE)) {
-            return new TooLargeException("etcd takes less than usual: " + where
+        if (mentions(status, TOO_LARGE)) {
+            return new TooLargeException("request exceeds etcd's configured limits: " + where
                     + "; raise max-txn-ops or max-request-bytes of the members, or split it");
         }
-        if (says(status, OVERLOADED)) {
-            return new ConnectionLostException("etcd did not take a request: " + where + "; try again");
+        if (mentions(status, OVERLOADED)) {
+            return new ConnectionLostException("etcd is overloaded: " + where + "; try again");
         }
-        return new CoordinationException("etcd refused a request: " + where);
+        return new CoordinationException("etcd rejected a request: " + where);
     }
 
-    /**
-     * Access was denied.
-     *
-     * @param status the verdict
-     * @param what what was asked for
-     * @param servers whom
-     * @return the failure
-     */
     static AccessDeniedException denied(Status status, String what, String servers) {
-        return new AccessDeniedException("etcd denied access: verdict=" + verdict(status) + ", call=" + what
+        return new AccessDeniedException("etcd denied access: status=" + describe(status) + ", call=" + what
                 + ", servers=" + servers + "; check the user, its password and role, and the certificates");
     }
 
-    /**
-     * The verdict in one line.
-     *
-     * @param status the verdict
-     * @return its code and text; never a secret
-     */
-    static String verdict(Status status) {
+    /** Formats a status on one line, without secrets. */
+    static String describe(Status status) {
         Throwable cause = status.getCause();
         return status.getCode()
                 + (status.getDescription() == null ? "" : " (" + status.getDescription() + ")")
@@ -155,6 +101,6 @@ final class EtcdErrors {
 
     /** Whether the exceeded limit is one that etcd checks before it proposes the request. */
     static boolean isRejectedOnArrival(Status status) {
-        return says(status, OVERLOADED) || says(status, OVERSIZED_REQUEST);
+        return mentions(status, OVERLOADED) || mentions(status, OVERSIZED_REQUEST);
     }
 }

@@ -8,72 +8,40 @@ import io.tidemark.coordination.Version;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Turns keys into etcd's and back: the prefix and the path, in UTF-8. Immutable. */
+/** Converts between keys and etcd keys, which are the prefix and path in UTF-8. Immutable. */
 final class EtcdKeys {
-    /** Comes right after '/': the end of what begins with a path and '/'. */
+    /** The character after '/', used as the exclusive end of a directory's range. */
     private static final String AFTER_SLASH = "0";
 
     private final String prefix;
 
-    /**
-     * Sets the prefix.
-     *
-     * @param prefix stands before each path; empty for none
-     */
     EtcdKeys(String prefix) {
         this.prefix = prefix;
     }
 
-    /**
-     * The key in etcd.
-     *
-     * @param key the key, not the root
-     * @return its bytes
-     */
     ByteString bytes(Key key) {
         return ByteString.copyFromUtf8(prefix + key.path());
     }
 
-    /**
-     * The key alone.
-     *
-     * @param key the key
-     * @return a range that holds nothing else
-     */
     KeyRange only(Key key) {
         return KeyRange.ofKey(bytes(key));
     }
 
-    /**
-     * What lies below a directory at any depth.
-     *
-     * @param dir the directory
-     * @return the range
-     */
     KeyRange below(Key dir) {
         String path = dir.isRoot() ? prefix : prefix + dir.path();
         return new KeyRange(ByteString.copyFromUtf8(path + "/"), ByteString.copyFromUtf8(path + AFTER_SLASH));
     }
 
     /**
-     * A key and what lies below it, and perhaps some neighbours: those whose names begin with its name and go on with
-     * a character before '/'.
-     *
-     * @param top the key
-     * @return the range
+     * Returns a range covering a key and its descendants. It also covers siblings whose names extend the key's with a
+     * character that sorts before '/'.
      */
     KeyRange subtree(Key top) {
         KeyRange below = below(top);
         return top.isRoot() ? below : new KeyRange(bytes(top), below.to());
     }
 
-    /**
-     * Where a listing goes on after a key: behind the whole child of the directory below which the key lies.
-     *
-     * @param dir the directory
-     * @param last the key in etcd
-     * @return the next key of etcd that may be a child of the directory
-     */
+    /** Returns where a listing of {@code dir} resumes: after the whole child subtree that contains {@code last}. */
     ByteString afterChild(Key dir, ByteString last) {
         String start = below(dir).from().toStringUtf8();
         String text = last.toStringUtf8();
@@ -81,12 +49,7 @@ final class EtcdKeys {
         return slash < 0 ? KeyRange.justAfter(last) : ByteString.copyFromUtf8(text.substring(0, slash) + AFTER_SLASH);
     }
 
-    /**
-     * The key of a name in etcd.
-     *
-     * @param bytes the name
-     * @return the key, or empty if someone else wrote what is no key of this interface
-     */
+    /** Returns empty if another application wrote an etcd key that is not a valid {@link Key}. */
     Optional<Key> key(ByteString bytes) {
         String text = bytes.toStringUtf8();
         if (!bytes.isValidUtf8() || !text.startsWith(prefix + "/") || text.length() == prefix.length() + 1) {
@@ -99,22 +62,16 @@ final class EtcdKeys {
         }
     }
 
-    /**
-     * The entry that etcd shows.
-     *
-     * @param shown a key with its value
-     * @return the entry, or empty if someone else wrote what is no key of this interface
-     */
-    Optional<Entry> entry(KeyValue shown) {
-        return key(shown.getKey())
-                .map(key -> new Entry(key, shown.getValue().toByteArray(), version(shown), owner(shown)));
+    Optional<Entry> entry(KeyValue keyValue) {
+        return key(keyValue.getKey())
+                .map(key -> new Entry(key, keyValue.getValue().toByteArray(), version(keyValue), owner(keyValue)));
     }
 
-    private static Version version(KeyValue shown) {
-        return new Version(shown.getCreateRevision(), shown.getModRevision(), shown.getModRevision());
+    private static Version version(KeyValue keyValue) {
+        return new Version(keyValue.getCreateRevision(), keyValue.getModRevision(), keyValue.getModRevision());
     }
 
-    private static OptionalLong owner(KeyValue shown) {
-        return shown.getLease() == 0 ? OptionalLong.empty() : OptionalLong.of(shown.getLease());
+    private static OptionalLong owner(KeyValue keyValue) {
+        return keyValue.getLease() == 0 ? OptionalLong.empty() : OptionalLong.of(keyValue.getLease());
     }
 }

@@ -14,48 +14,33 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Makes the channels of one client, all on one network thread of its own, which begins with the first. Owned by the
- * loop.
- */
+/** Creates a client's channels, which share one lazily started network thread. Confined to the loop. */
 final class EtcdNetwork {
-    /** A page of {@link SubtreeReader#PAGE_KEYS} largest values, and more. */
-    private static final int ANSWER_BYTES_MAX = 128 * 1024 * 1024;
-    /** The least that gRPC and etcd allow. */
+    /** Exceeds a page of {@link SubtreeReader#PAGE_KEYS} values of the maximum size. */
+    private static final int REPLY_BYTES_MAX = 128 * 1024 * 1024;
+    /** The minimum that gRPC and etcd allow. */
     private static final long PING_SECONDS = 10;
-    /** gRPC takes this for never. */
+    /** Large enough for gRPC to disable the idle timeout. */
     private static final long IDLE_DAYS = 365;
 
     private final CoordinationConfig config;
     private @Nullable EventLoopGroup group;
 
-    /**
-     * Prepares the network.
-     *
-     * @param config names the thread and gives the timeouts
-     */
     EtcdNetwork(CoordinationConfig config) {
         this.config = config;
     }
 
-    /**
-     * Makes a channel that connects with its first request.
-     *
-     * @param member to whom
-     * @param tls encrypts; null for a plain connection
-     * @return the channel
-     */
     ManagedChannel channel(EtcdAddress.Member member, @Nullable SslContext tls) {
         long connectMs = config.connectTimeout().toMillis();
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(member.plainHost(), member.port())
                 .eventLoopGroup(group())
                 .channelType(NioSocketChannel.class)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(connectMs))
-                .maxInboundMessageSize(ANSWER_BYTES_MAX)
+                .maxInboundMessageSize(REPLY_BYTES_MAX)
                 .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(connectMs, TimeUnit.MILLISECONDS)
                 .directExecutor();
-        // A write that was sent must not be sent again, and a silent connection is no reason to drop it.
+        // Never resend a write, and keep idle connections open.
         builder.disableRetry().idleTimeout(IDLE_DAYS, TimeUnit.DAYS);
         return tls == null
                 ? builder.usePlaintext().build()
@@ -73,12 +58,7 @@ final class EtcdNetwork {
         return running;
     }
 
-    /**
-     * Ends the network thread; the channels must have been closed before.
-     *
-     * @param timeout how long to wait for it
-     * @return whether it has ended
-     */
+    /** Stops the network thread and returns whether it exited in time. Close the channels first. */
     boolean shutDown(Duration timeout) {
         EventLoopGroup running = group;
         if (running == null) {

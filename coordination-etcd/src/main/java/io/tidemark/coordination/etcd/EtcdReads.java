@@ -12,31 +12,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads. A local read is answered by the member alone; if that member lags behind what this client has seen before, it
- * is asked again with the others. Owned by the loop.
+ * Executes reads. A local read is serializable, and is repeated as a linearizable one if the member lags behind a
+ * revision that this client has seen. Confined to the loop.
  */
 final class EtcdReads {
     private final EtcdContext context;
     private final EtcdRequests requests;
 
-    /**
-     * Prepares to read.
-     *
-     * @param context what the parts of a client share
-     * @param requests sends
-     */
     EtcdReads(EtcdContext context, EtcdRequests requests) {
         this.context = context;
         this.requests = requests;
     }
 
-    /**
-     * Reads one key.
-     *
-     * @param call the call
-     * @param key the key
-     * @param mode how fresh the answer must be
-     */
     void get(EtcdCall<Optional<Entry>> call, Key key, ReadMode mode) {
         if (key.isRoot()) {
             call.settle(Optional.empty());
@@ -47,13 +34,6 @@ final class EtcdReads {
         read(call, one, mode, listing -> call.settle(listing.entries().stream().findFirst()));
     }
 
-    /**
-     * Reads the entries directly below a directory.
-     *
-     * @param call the call
-     * @param dir the directory
-     * @param mode how fresh the answer must be
-     */
     void list(EtcdCall<Listing> call, Key dir, ReadMode mode) {
         SubtreeReader.Selection children = new SubtreeReader.Selection(
                 context.keys().below(dir),
@@ -72,29 +52,29 @@ final class EtcdReads {
                 .read(mode == ReadMode.LOCAL);
     }
 
-    private void page(EtcdCall<?> call, RangeRequest request, Consumer<RangeResponse> onPage, Runnable anew) {
+    private void page(EtcdCall<?> call, RangeRequest request, Consumer<RangeResponse> onPage, Runnable restart) {
         requests.send(call, KVGrpc.getRangeMethod(), request, new EtcdRequests.Receiver<>() {
             @Override
-            public void onAnswer(RangeResponse answer, long sentNs) {
-                long revision = answer.getHeader().getRevision();
-                if (call.isOver()) {
+            public void onResponse(RangeResponse response, long sentNs) {
+                long revision = response.getHeader().getRevision();
+                if (call.isDone()) {
                     return;
                 }
                 if (revision < context.revisionSeen() && request.getSerializable()) {
                     RangeRequest fresh =
                             request.toBuilder().setSerializable(false).build();
-                    page(call, fresh, onPage, anew);
+                    page(call, fresh, onPage, restart);
                 } else {
-                    context.saw(revision);
-                    onPage.accept(answer);
+                    context.observeRevision(revision);
+                    onPage.accept(response);
                 }
             }
 
             @Override
             public boolean onRejected(Status status) {
                 // The revision of the first page was compacted meanwhile.
-                if (EtcdErrors.isCompacted(status) && request.getRevision() > 0 && !call.isOver()) {
-                    anew.run();
+                if (EtcdErrors.isCompacted(status) && request.getRevision() > 0 && !call.isDone()) {
+                    restart.run();
                     return true;
                 }
                 return false;

@@ -1,14 +1,13 @@
 package io.tidemark.coordination.etcd;
 
 /**
- * A request that is under way. Any thread.
+ * A request in flight. Thread-safe.
  *
- * <p>To learn whether an unanswered request can have an effect: cancel it first, then ask {@link #maybeSent}. A request
- * that waits for a connection when it is cancelled never gets one; asked the other way round, it could get one in
- * between.
+ * <p>To determine whether it can take effect, call {@link #cancel} before {@link #maybeSent}. In the opposite order it
+ * could be sent between the two calls.
  */
 interface EtcdRequest {
-    /** Gives up waiting for the answer; a request that has not been sent is not sent any more. */
+    /** Stops waiting for the reply, and prevents an unsent request from being sent. */
     void cancel();
 
     /** {@return whether the request was handed to a connection} */

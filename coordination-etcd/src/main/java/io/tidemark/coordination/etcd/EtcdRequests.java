@@ -6,65 +6,34 @@ import io.tidemark.coordination.CoordinationException;
 import java.util.Objects;
 
 /**
- * Sends the requests of calls. A request that surely was not applied, and a read in any case, is sent again on the next
- * connection until the deadline of its call; a write that may have been applied never is. Owned by the loop.
+ * Sends the requests of calls. Reads, and writes that were definitely not applied, are retried on the next connection
+ * until the call times out. Other writes are never resent. Confined to the loop.
  */
 final class EtcdRequests {
     private final EtcdContext context;
     private final EtcdConnection connection;
 
-    /**
-     * Prepares to send.
-     *
-     * @param context what the parts of a client share
-     * @param connection where to send
-     */
     EtcdRequests(EtcdContext context, EtcdConnection connection) {
         this.context = context;
         this.connection = connection;
     }
 
-    /**
-     * Receives how a request ended, on the loop.
-     *
-     * @param <R> the type of the answer
-     */
+    /** Receives the result of a request, on the loop. */
     interface Receiver<R> {
-        /**
-         * A member answered; the call may be over already.
-         *
-         * @param answer the answer
-         * @param sentNs when the request was sent
-         */
-        void onAnswer(R answer, long sentNs);
+        /** Called with the reply, even if the call has already ended. */
+        void onResponse(R response, long sentNs);
 
-        /**
-         * A member refused the request and applied nothing.
-         *
-         * @param status the verdict
-         * @return true if the receiver sees to the rest; false to have the call fail with the verdict
-         */
+        /** Called when the request was rejected and not applied. Returns true if handled, or false to fail the call. */
         default boolean onRejected(Status status) {
             return false;
         }
     }
 
-    /**
-     * Sends a request for a call.
-     *
-     * @param call the call
-     * @param method what to call
-     * @param request what to send
-     * @param receiver is given the answer
-     * @param <Q> the type of the request
-     * @param <R> the type of the answer
-     */
     <Q, R> void send(EtcdCall<?> call, MethodDescriptor<Q, R> method, Q request, Receiver<R> receiver) {
         connection.whenUp(new Sending<>(call, method, request, receiver));
     }
 
-    /** One request until its end. */
-    private final class Sending<Q, R> implements EtcdConnection.Waiting {
+    private final class Sending<Q, R> implements EtcdConnection.Waiter {
         private final EtcdCall<?> call;
         private final MethodDescriptor<Q, R> method;
         private final Q request;
@@ -78,27 +47,27 @@ final class EtcdRequests {
         }
 
         @Override
-        public boolean isOver() {
-            return call.isOver();
+        public boolean isDone() {
+            return call.isDone();
         }
 
         @Override
-        public void refuse(CoordinationException cause) {
+        public void reject(CoordinationException cause) {
             call.fail(cause);
         }
 
         @Override
-        public void go(EtcdChannel channel) {
+        public void run(EtcdChannel channel) {
             long sentNs = context.nowNs();
-            call.request(channel.ask(method, request, context.timeoutNs(), reply -> ended(channel, reply, sentNs)));
+            call.request(channel.call(method, request, context.timeoutNs(), reply -> ended(channel, reply, sentNs)));
         }
 
         private void ended(EtcdChannel channel, EtcdReply<R> reply, long sentNs) {
             call.request(null);
             switch (reply.outcome()) {
-                case OK -> receiver.onAnswer(Objects.requireNonNull(reply.value()), sentNs);
-                case NOT_APPLIED -> again(channel, reply.status());
-                case REFUSED -> {
+                case OK -> receiver.onResponse(Objects.requireNonNull(reply.value()), sentNs);
+                case NOT_APPLIED -> retry(channel, reply.status());
+                case REJECTED -> {
                     if (!receiver.onRejected(reply.status())) {
                         call.failRejected(reply.status());
                     }
@@ -106,18 +75,18 @@ final class EtcdRequests {
                 case LIMIT_EXCEEDED -> call.failOverLimit(reply.status());
                 case UNKNOWN -> {
                     if (call.isWrite()) {
-                        call.failUnanswered(reply.status());
-                        connection.lost(channel, EtcdErrors.verdict(reply.status()));
+                        call.failNoReply(reply.status());
+                        connection.lost(channel, EtcdErrors.describe(reply.status()));
                     } else {
-                        again(channel, reply.status());
+                        retry(channel, reply.status());
                     }
                 }
             }
         }
 
-        private void again(EtcdChannel channel, Status status) {
-            if (!call.isOver()) {
-                connection.lost(channel, EtcdErrors.verdict(status));
+        private void retry(EtcdChannel channel, Status status) {
+            if (!call.isDone()) {
+                connection.lost(channel, EtcdErrors.describe(status));
                 connection.whenUp(this);
             }
         }

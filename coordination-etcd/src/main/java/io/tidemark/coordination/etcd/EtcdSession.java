@@ -8,71 +8,53 @@ import io.etcd.jetcd.api.LeaseRevokeResponse;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.OutcomeUnknownException;
-import io.tidemark.coordination.SessionExpiredException;
-import io.tidemark.coordination.spi.BackendSession;
-import io.tidemark.coordination.spi.CallbackFuture;
+import io.tidemark.coordination.spi.RemoteSession;
 import java.time.Duration;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session is a lease. It is renewed by a request of its own each third of the time to live, and the local deadline
- * counts from the sending of the last that was answered: a member counts from its receipt, and a new leader of the
- * cluster begins to count anew. So the lease may outlive the session, never the other way round.
+ * A session backed by a lease, renewed three times per TTL. The local deadline counts from the send time of the last
+ * confirmed renewal, whereas etcd counts from receipt and restarts the TTL on a leader change. The lease can therefore
+ * outlive the session, but never the reverse.
  *
- * <p>Users may call from any thread; the rest is owned by the loop.
+ * <p>The user-facing methods are thread-safe; the rest is confined to the loop.
  */
-final class EtcdSession extends BackendSession implements EtcdConnection.Listener {
+final class EtcdSession extends RemoteSession implements EtcdConnection.Listener {
     private static final int RENEWALS_PER_TTL = 3;
-    private static final int UNANSWERED_MAX = 2;
+    private static final int UNCONFIRMED_MAX = 2;
 
     private final EtcdContext context;
     private final EtcdConnection connection;
-    private final Runnable onGone;
-    private final CallbackFuture<@Nullable Void> gone;
-    private final AtomicBoolean closing = new AtomicBoolean();
+    private final Runnable onReleased;
     private final long intervalNs;
     private boolean goneAtServer;
-    private boolean over;
-    private int unanswered;
+    private int unconfirmed;
 
-    /**
-     * Begins a session whose lease was granted.
-     *
-     * @param id the number of the lease
-     * @param ttl the time to live that was granted
-     * @param sentNs when the request for the lease was sent
-     * @param context what the parts of a client share
-     * @param connection where to renew it
-     * @param onGone is run when the session has ended and its lease was given back, as far as possible
-     */
-    EtcdSession(long id, Duration ttl, long sentNs, EtcdContext context, EtcdConnection connection, Runnable onGone) {
-        super(id, ttl, sentNs, context.config(), context.callbacks());
+    EtcdSession(
+            long id, Duration ttl, long sentNs, EtcdContext context, EtcdConnection connection, Runnable onReleased) {
+        super(id, ttl, sentNs, context.calls());
         this.context = context;
         this.connection = connection;
-        this.onGone = onGone;
-        this.gone = new CallbackFuture<>(context.callbacks());
+        this.onReleased = onReleased;
         this.intervalNs = ttl.toNanos() / RENEWALS_PER_TTL;
     }
 
-    /** Begins the renewals and the guard of the deadline. */
     void start() {
         connection.add(this);
         context.loop().scheduleNs(intervalNs, this::tick);
-        guardDeadline();
+        enforceDeadline();
     }
 
     private void tick() {
-        if (over || expireIfPastDeadline()) {
+        if (isStopped() || expireIfPastDeadline()) {
             return;
         }
-        // After access was denied there is no attempt but by those who need one.
-        connection.demand();
-        if (unanswered >= UNANSWERED_MAX) {
+        // After access is denied, the connection is retried only on demand.
+        connection.ensureConnecting();
+        if (unconfirmed >= UNCONFIRMED_MAX) {
             suspended();
             if (connection.hasAlternative()) {
-                connection.unanswered();
+                connection.onNoReply();
             }
         }
         connection.ifUp().ifPresent(this::renew);
@@ -83,15 +65,15 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
         long sentNs = context.nowNs();
         LeaseKeepAliveRequest request =
                 LeaseKeepAliveRequest.newBuilder().setID(id()).build();
-        unanswered++;
-        channel.ask(LeaseGrpc.getLeaseKeepAliveMethod(), request, ttl().toNanos(), reply -> {
-            LeaseKeepAliveResponse answer = reply.value();
-            if (over) {
+        unconfirmed++;
+        channel.call(LeaseGrpc.getLeaseKeepAliveMethod(), request, ttl().toNanos(), reply -> {
+            LeaseKeepAliveResponse response = reply.value();
+            if (isStopped()) {
                 return;
             }
-            if (reply.outcome() == EtcdReply.Outcome.OK && answer != null) {
-                unanswered = 0;
-                if (answer.getTTL() > 0) {
+            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
+                unconfirmed = 0;
+                if (response.getTTL() > 0) {
                     renewed(sentNs);
                 } else {
                     expiredAtServer();
@@ -99,21 +81,15 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
             } else if (EtcdErrors.isLeaseGone(reply.status())) {
                 expiredAtServer();
             } else {
-                connection.lost(channel, EtcdErrors.verdict(reply.status()));
+                connection.lost(channel, EtcdErrors.describe(reply.status()));
             }
         });
     }
 
-    private void guardDeadline() {
-        if (!over && !expireIfPastDeadline()) {
-            context.loop().scheduleNs(Math.max(remainingNs(), 1_000_000), this::guardDeadline);
-        }
-    }
-
     @Override
     public void onUp(EtcdChannel channel) {
-        if (!over && !expireIfPastDeadline()) {
-            unanswered = 0;
+        if (!isStopped() && !expireIfPastDeadline()) {
+            unconfirmed = 0;
             renew(channel);
         }
     }
@@ -128,99 +104,57 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
         suspended();
     }
 
-    /** A member said that the lease is not there any more, and its keys neither. */
     void expiredAtServer() {
         goneAtServer = true;
         expired();
     }
 
-    /**
-     * Tells whose session this is.
-     *
-     * @param candidate what the parts of a client share
-     * @return true if it belongs to that client
-     */
-    boolean isOf(EtcdContext candidate) {
-        return context == candidate;
-    }
-
-    /** {@return the failure of a write that comes too late} */
-    SessionExpiredException endedException() {
-        return new SessionExpiredException("session has ended, nothing was applied: session=" + this + ", servers="
-                + context.address().servers() + "; open a new one");
-    }
-
     @Override
-    public CompletionStage<@Nullable Void> closeAsync() {
-        if (closing.compareAndSet(false, true)) {
-            context.loop().execute(this::closeOnLoop);
-        }
-        return gone;
-    }
-
-    /** Closes, on the loop. */
-    void closeOnLoop() {
-        closing.set(true);
-        closed();
-        end();
-    }
-
-    @Override
-    protected void onEnded(State last) {
-        if (last == State.EXPIRED) {
-            context.loop().execute(this::end);
-        }
-    }
-
-    private void end() {
-        if (over) {
-            return;
-        }
-        over = true;
+    protected void release() {
         connection.remove(this);
         if (goneAtServer) {
-            gone.settle(null);
-            onGone.run();
+            completeRelease(null);
+            onReleased.run();
         } else {
             new Revocation().start();
         }
     }
 
-    /** Gives the lease back, so that its keys vanish at once; they vanish later by themselves if that fails. */
-    private final class Revocation implements EtcdConnection.Waiting {
+    /** Revokes the lease to delete its keys immediately. If that fails, they expire with the TTL. */
+    private final class Revocation implements EtcdConnection.Waiter {
         private boolean done;
 
         void start() {
-            context.loop().scheduleNs(context.timeoutNs(), () -> fail("no connection in time"));
+            context.loop().scheduleNs(context.timeoutNs(), () -> fail("timed out"));
             connection.whenUp(this);
         }
 
         @Override
-        public boolean isOver() {
+        public boolean isDone() {
             return done;
         }
 
         @Override
-        public void refuse(CoordinationException cause) {
+        public void reject(CoordinationException cause) {
             fail(String.valueOf(cause.getMessage()));
         }
 
         @Override
-        public void go(EtcdChannel channel) {
+        public void run(EtcdChannel channel) {
             LeaseRevokeRequest request =
                     LeaseRevokeRequest.newBuilder().setID(id()).build();
-            channel.ask(LeaseGrpc.getLeaseRevokeMethod(), request, context.timeoutNs(), reply -> {
-                LeaseRevokeResponse answer = reply.value();
-                if (reply.outcome() == EtcdReply.Outcome.OK && answer != null) {
-                    context.saw(answer.getHeader().getRevision());
+            channel.call(LeaseGrpc.getLeaseRevokeMethod(), request, context.timeoutNs(), reply -> {
+                LeaseRevokeResponse response = reply.value();
+                if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
+                    context.observeRevision(response.getHeader().getRevision());
                     finish(null);
                 } else if (EtcdErrors.isLeaseGone(reply.status())) {
                     finish(null);
                 } else if (reply.outcome() == EtcdReply.Outcome.UNKNOWN
                         || reply.outcome() == EtcdReply.Outcome.LIMIT_EXCEEDED) {
-                    finish(new OutcomeUnknownException(text(EtcdErrors.verdict(reply.status()))));
+                    finish(new OutcomeUnknownException(text(EtcdErrors.describe(reply.status()))));
                 } else {
-                    fail(EtcdErrors.verdict(reply.status()));
+                    fail(EtcdErrors.describe(reply.status()));
                 }
             });
         }
@@ -230,9 +164,9 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
         }
 
         private String text(String why) {
-            return "end of a session is not confirmed by etcd: session=" + EtcdSession.this + ", why=" + why
+            return "etcd did not confirm closing the session: session=" + EtcdSession.this + ", reason=" + why
                     + ", servers=" + context.address().servers()
-                    + "; its ephemeral keys vanish with the time to live";
+                    + "; its ephemeral keys will expire after the TTL";
         }
 
         private void finish(@Nullable CoordinationException failure) {
@@ -240,12 +174,8 @@ final class EtcdSession extends BackendSession implements EtcdConnection.Listene
                 return;
             }
             done = true;
-            if (failure == null) {
-                gone.settle(null);
-            } else {
-                gone.fail(failure);
-            }
-            onGone.run();
+            completeRelease(failure);
+            onReleased.run();
         }
     }
 }

@@ -12,29 +12,14 @@ import io.tidemark.coordination.spi.TlsMaterial;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 
-/**
- * Reads the files of a TLS configuration, anew for each attempt to connect, so that renewed certificates are taken.
- * Immutable. What fails here names the file, never what is in it.
- */
+/** Loads the TLS files for each connection attempt, to pick up renewed certificates. Immutable. */
 final class EtcdTls {
     private final Optional<TlsConfig> config;
 
-    /**
-     * Keeps the configuration.
-     *
-     * @param config how connections are encrypted; empty for plain ones
-     */
     EtcdTls(Optional<TlsConfig> config) {
         this.config = config;
     }
 
-    /**
-     * Tells etcd the user and the password.
-     *
-     * @param credentials who the client is
-     * @return the request
-     * @throws CoordinationException if the password cannot be had
-     */
     static AuthenticateRequest authentication(Credentials credentials) {
         return AuthenticateRequest.newBuilder()
                 .setName(credentials.user())
@@ -42,12 +27,7 @@ final class EtcdTls {
                 .build();
     }
 
-    /**
-     * Reads the files.
-     *
-     * @return what encrypts, or empty for plain connections
-     * @throws CoordinationException if a file cannot be read or used
-     */
+    /** Returns the TLS context, or empty for plaintext. */
     Optional<SslContext> context() {
         if (config.isEmpty()) {
             return Optional.empty();
@@ -60,7 +40,7 @@ final class EtcdTls {
             return Optional.of(builder.build());
         } catch (SSLException unusable) {
             throw new CoordinationException(
-                    "the JDK cannot encrypt connections to etcd; see to its security settings", unusable);
+                    "cannot initialize TLS for etcd; check the JDK's security settings", unusable);
         }
     }
 }

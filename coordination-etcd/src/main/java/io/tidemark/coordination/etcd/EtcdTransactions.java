@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Commits transactions. Sent again only after a member has said that nothing was applied, and only the conditions were
- * put in another way. Owned by the loop.
+ * Commits transactions. One is resent, with its conditions merged differently, only after a member confirms that it was
+ * not applied. Confined to the loop.
  */
 final class EtcdTransactions {
     private static final int ATTEMPTS_MAX = 16;
@@ -20,29 +20,15 @@ final class EtcdTransactions {
     private final EtcdContext context;
     private final EtcdRequests requests;
 
-    /**
-     * Prepares to commit.
-     *
-     * @param context what the parts of a client share
-     * @param requests sends
-     */
     EtcdTransactions(EtcdContext context, EtcdRequests requests) {
         this.context = context;
         this.requests = requests;
     }
 
-    /**
-     * Commits a transaction.
-     *
-     * @param call the call
-     * @param txn the transaction
-     * @param owners the sessions of its ephemeral keys
-     */
     void commit(EtcdCall<TxnResult> call, Txn txn, List<EtcdSession> owners) {
         new Attempts(call, txn, owners).next();
     }
 
-    /** One transaction, until a member has decided it. */
     private final class Attempts implements EtcdRequests.Receiver<TxnResponse> {
         private final EtcdCall<TxnResult> call;
         private final List<EtcdSession> owners;
@@ -64,7 +50,7 @@ final class EtcdTransactions {
             }
             attempts++;
             if (attempts > ATTEMPTS_MAX) {
-                call.fail(new CoordinationException("keys beside those of a transaction came again and again:"
+                call.fail(new CoordinationException("keys adjacent to those of a transaction kept being created:"
                         + " attempts=" + ATTEMPTS_MAX + ", txn=" + call + "; nothing was applied"));
                 return;
             }
@@ -76,14 +62,14 @@ final class EtcdTransactions {
         }
 
         @Override
-        public void onAnswer(TxnResponse answer, long sentNs) {
-            context.saw(answer.getHeader().getRevision());
-            // A process that stalled past a deadline learns that first, then that it had succeeded before.
+        public void onResponse(TxnResponse response, long sentNs) {
+            context.observeRevision(response.getHeader().getRevision());
+            // A process that stalled past a session deadline must see the expiry before the successful commit.
             owners.forEach(EtcdSession::expireIfPastDeadline);
-            Optional<TxnResult> decided = plan.decide(answer);
+            Optional<TxnResult> decided = plan.decide(response);
             if (decided.isPresent()) {
                 call.settle(decided.get());
-            } else if (!call.isOver()) {
+            } else if (!call.isDone()) {
                 next();
             }
         }

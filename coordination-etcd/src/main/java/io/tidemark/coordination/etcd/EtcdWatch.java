@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one subtree: reads all of it at some revision, then follows the stream of changes from the next revision on.
- * Whatever ends the stream (a lost connection, a compaction, a member without a leader) is a gap: all is read anew.
- * etcd sends all changes of a transaction in one message. Owned by the loop.
+ * Watches a subtree: reads a snapshot, then streams changes from the next revision. Any interruption (connection loss,
+ * compaction, leader loss) causes a new snapshot. etcd sends all changes of a transaction in one message. Confined to
+ * the loop.
  */
 final class EtcdWatch implements EtcdConnection.Listener {
     private static final long PAUSE_NS_MIN = 20_000_000L;
@@ -33,30 +33,18 @@ final class EtcdWatch implements EtcdConnection.Listener {
     private final WatchFeed feed;
     private final KeyRange range;
     private @Nullable EtcdRequest stream;
-    /** Counts beginnings, so that answers to an old one are known. */
+    /** Incremented on each restart, so that stale replies can be ignored. */
     private long generation;
 
     private long pauseNs;
     private boolean snapshotGiven;
     private boolean closed;
 
-    /**
-     * Prepares to follow.
-     *
-     * @param context what the parts of a client share
-     * @param connection where to read and follow
-     * @param feed is given what is seen
-     */
     EtcdWatch(EtcdContext context, EtcdConnection connection, WatchFeed feed) {
         this.context = context;
         this.connection = connection;
         this.feed = feed;
         this.range = context.keys().subtree(feed.dir());
-    }
-
-    /** {@return what is fed} */
-    WatchFeed feed() {
-        return feed;
     }
 
     @Override
@@ -66,14 +54,14 @@ final class EtcdWatch implements EtcdConnection.Listener {
 
     private void begin(EtcdChannel channel) {
         endStream();
-        long mine = generation;
+        long startedGeneration = generation;
         SubtreeReader.Selection all =
                 new SubtreeReader.Selection(range, entry -> feed.covers(entry.key()), KeyRange::justAfter);
         new SubtreeReader(
                         context.keys(),
                         all,
-                        (request, onPage) -> page(channel, mine, request, onPage),
-                        listing -> follow(channel, mine, listing))
+                        (request, onPage) -> page(channel, startedGeneration, request, onPage),
+                        listing -> follow(channel, startedGeneration, listing))
                 .read(false);
     }
 
@@ -86,26 +74,27 @@ final class EtcdWatch implements EtcdConnection.Listener {
         }
     }
 
-    private boolean isCurrent(long mine) {
-        return mine == generation && !closed;
+    private boolean isCurrent(long startedGeneration) {
+        return startedGeneration == generation && !closed;
     }
 
-    private void page(EtcdChannel channel, long mine, RangeRequest request, Consumer<RangeResponse> onPage) {
-        channel.ask(KVGrpc.getRangeMethod(), request, context.timeoutNs(), reply -> {
-            if (!isCurrent(mine)) {
+    private void page(
+            EtcdChannel channel, long startedGeneration, RangeRequest request, Consumer<RangeResponse> onPage) {
+        channel.call(KVGrpc.getRangeMethod(), request, context.timeoutNs(), reply -> {
+            if (!isCurrent(startedGeneration)) {
                 return;
             }
-            RangeResponse answer = reply.value();
-            if (reply.outcome() == EtcdReply.Outcome.OK && answer != null) {
-                onPage.accept(answer);
+            RangeResponse response = reply.value();
+            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
+                onPage.accept(response);
             } else {
                 failed(channel, reply.status());
             }
         });
     }
 
-    private void follow(EtcdChannel channel, long mine, Listing listing) {
-        context.saw(listing.revision());
+    private void follow(EtcdChannel channel, long startedGeneration, Listing listing) {
+        context.observeRevision(listing.revision());
         snapshotGiven = true;
         feed.snapshot(listing);
         WatchCreateRequest create = WatchCreateRequest.newBuilder()
@@ -117,42 +106,43 @@ final class EtcdWatch implements EtcdConnection.Listener {
                 WatchRequest.newBuilder().setCreateRequest(create).build();
         stream = channel.open(WatchGrpc.getWatchMethod(), request, new EtcdChannel.Receiver<>() {
             @Override
-            public void onAnswer(WatchResponse answer) {
-                if (isCurrent(mine)) {
-                    received(channel, answer);
+            public void onResponse(WatchResponse response) {
+                if (isCurrent(startedGeneration)) {
+                    received(channel, response);
                 }
             }
 
             @Override
             public void onEnd(Status status) {
-                if (isCurrent(mine)) {
+                if (isCurrent(startedGeneration)) {
                     failed(channel, status);
                 }
             }
         });
     }
 
-    private void received(EtcdChannel channel, WatchResponse answer) {
-        if (answer.getCanceled()) {
-            Status status =
-                    answer.getCancelReason().contains("permission denied") ? Status.PERMISSION_DENIED : Status.ABORTED;
+    private void received(EtcdChannel channel, WatchResponse response) {
+        if (response.getCanceled()) {
+            Status status = response.getCancelReason().contains("permission denied")
+                    ? Status.PERMISSION_DENIED
+                    : Status.ABORTED;
             failed(
                     channel,
-                    status.withDescription("the member ended the watch: reason=" + answer.getCancelReason()
-                            + ", compactedRevision=" + answer.getCompactRevision()));
+                    status.withDescription("the member ended the watch: reason=" + response.getCancelReason()
+                            + ", compactedRevision=" + response.getCompactRevision()));
             return;
         }
-        if (answer.getEventsCount() == 0) {
+        if (response.getEventsCount() == 0) {
             return;
         }
         pauseNs = 0;
         List<Change> changes = new ArrayList<>();
         long revision = 0;
-        for (Event event : answer.getEventsList()) {
+        for (Event event : response.getEventsList()) {
             revision = Math.max(revision, event.getKv().getModRevision());
             change(event, changes);
         }
-        context.saw(revision);
+        context.observeRevision(revision);
         feed.changes(changes, revision);
     }
 
@@ -170,21 +160,21 @@ final class EtcdWatch implements EtcdConnection.Listener {
     private void failed(EtcdChannel channel, Status status) {
         endStream();
         if (EtcdErrors.isDenied(status)) {
-            refuse(EtcdErrors.rejected(
+            reject(EtcdErrors.rejected(
                     status, "watch dir=" + feed.dir(), context.address().servers()));
             return;
         }
-        degraded(new ConnectionLostException("watch on etcd was interrupted, all is read anew: dir=" + feed.dir()
-                + ", why=" + EtcdErrors.verdict(status) + ", servers="
+        degraded(new ConnectionLostException("etcd watch was interrupted and will resynchronize: dir=" + feed.dir()
+                + ", reason=" + EtcdErrors.describe(status) + ", servers="
                 + context.address().servers()));
         if (status.getCode() == Status.Code.UNAVAILABLE || EtcdErrors.isStaleToken(status)) {
-            connection.lost(channel, EtcdErrors.verdict(status));
+            connection.lost(channel, EtcdErrors.describe(status));
         }
         pauseNs = Math.max(PAUSE_NS_MIN, Math.min(PAUSE_NS_MAX, pauseNs * 2));
-        long mine = generation;
+        long startedGeneration = generation;
         context.loop().scheduleNs(pauseNs, () -> {
-            // If the connection is down, or was down meanwhile, its return begins anew.
-            if (isCurrent(mine)) {
+            // After a connection loss, onUp restarts the watch instead.
+            if (isCurrent(startedGeneration)) {
                 connection.ifUp().ifPresent(this::begin);
             }
         });
@@ -204,17 +194,16 @@ final class EtcdWatch implements EtcdConnection.Listener {
 
     @Override
     public void onDenied(CoordinationException cause) {
-        refuse(cause);
+        reject(cause);
     }
 
-    private void refuse(CoordinationException cause) {
+    private void reject(CoordinationException cause) {
         if (!closed) {
             close();
             feed.refuse(cause);
         }
     }
 
-    /** Stops to follow. */
     void close() {
         closed = true;
         endStream();

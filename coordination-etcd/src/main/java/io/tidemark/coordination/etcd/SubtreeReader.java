@@ -14,11 +14,10 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads a range in pages, all at the revision of the first, so that the whole is one moment of the store. Owned by the
- * loop; serves one read.
+ * Reads a range in pages, all at the first page's revision, to produce a consistent snapshot. Single use; confined to
+ * the loop.
  */
 final class SubtreeReader {
-    /** Most keys of one page. */
     static final int PAGE_KEYS = 128;
 
     private final EtcdKeys keys;
@@ -31,7 +30,7 @@ final class SubtreeReader {
     private long revision;
 
     /**
-     * What to read.
+     * The entries to read.
      *
      * @param range the keys
      * @param wanted which entries are kept
@@ -39,14 +38,6 @@ final class SubtreeReader {
      */
     record Selection(KeyRange range, Predicate<Entry> wanted, UnaryOperator<ByteString> next) {}
 
-    /**
-     * Prepares to read.
-     *
-     * @param keys turns keys of etcd into entries
-     * @param selection what to read
-     * @param send sends a request, and gives the answer if one comes
-     * @param onRead is given all entries at the end
-     */
     SubtreeReader(
             EtcdKeys keys,
             Selection selection,
@@ -60,11 +51,6 @@ final class SubtreeReader {
         this.onRead = onRead;
     }
 
-    /**
-     * Begins to read.
-     *
-     * @param serializable whether the member may answer without the others
-     */
     void read(boolean serializable) {
         page(range.from(), serializable);
     }
@@ -80,16 +66,16 @@ final class SubtreeReader {
         send.accept(request, this::take);
     }
 
-    private void take(RangeResponse answer) {
+    private void take(RangeResponse response) {
         if (revision == 0) {
-            revision = answer.getHeader().getRevision();
+            revision = response.getHeader().getRevision();
         }
-        for (KeyValue shown : answer.getKvsList()) {
+        for (KeyValue shown : response.getKvsList()) {
             keys.entry(shown).filter(wanted).ifPresent(entries::add);
         }
-        if (answer.getMore() && answer.getKvsCount() > 0) {
-            // With the others: a member that lags behind may not have reached the revision of the first page.
-            page(next.apply(answer.getKvs(answer.getKvsCount() - 1).getKey()), false);
+        if (response.getMore() && response.getKvsCount() > 0) {
+            // Linearizable, because a lagging member may not have reached the first page's revision.
+            page(next.apply(response.getKvs(response.getKvsCount() - 1).getKey()), false);
         } else {
             onRead.accept(new Listing(revision, entries));
         }

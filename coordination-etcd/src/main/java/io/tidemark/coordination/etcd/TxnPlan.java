@@ -27,15 +27,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction in etcd's terms, and the way back from its answer. Pure; not thread-safe.
+ * Translates a transaction into an etcd request and interprets the reply. Not thread-safe.
  *
- * <p>All conditions become comparisons: a version is compared with the revision of the key's last write, and a new key
- * needs empty ranges: the key itself, all below it, and each key above it, since a key that holds a value has no
- * children. If a comparison fails, etcd reads instead what was compared, in the same moment, and so tells which
- * condition failed.
+ * <p>An expected version is compared with the key's mod revision. A create requires the key, its descendants and its
+ * ancestors to be absent. The failure branch atomically reads the compared keys, which identifies the failed condition.
  */
 final class TxnPlan {
-    /** What etcd takes unless its operator set another number. */
+    /** The default of etcd's max-txn-ops. */
     static final int CONDITIONS_MAX = 128;
 
     private static final int KEYS_SHOWN_MAX = 128;
@@ -44,16 +42,10 @@ final class TxnPlan {
 
     private final Txn txn;
     private final EtcdKeys keys;
-    private final Absences absences;
+    private final EmptyRanges emptyRanges;
     private final int versionConditions;
     private List<KeyRange> empty = List.of();
 
-    /**
-     * Plans a transaction.
-     *
-     * @param txn the transaction
-     * @param keys turns keys into etcd's
-     */
     TxnPlan(Txn txn, EtcdKeys keys) {
         this.txn = txn;
         this.keys = keys;
@@ -61,16 +53,16 @@ final class TxnPlan {
         int versions = 0;
         for (TxnOp op : txn.ops()) {
             if (creates(op)) {
-                addAbsences(op.key(), ranges);
+                addEmptyRanges(op.key(), ranges);
             } else {
                 versions++;
             }
         }
-        this.absences = new Absences(ranges);
+        this.emptyRanges = new EmptyRanges(ranges);
         this.versionConditions = versions;
     }
 
-    private void addAbsences(Key key, Set<KeyRange> ranges) {
+    private void addEmptyRanges(Key key, Set<KeyRange> ranges) {
         ranges.add(keys.only(key));
         ranges.add(keys.below(key));
         for (Key above = key.parent(); !above.isRoot(); above = above.parent()) {
@@ -82,16 +74,10 @@ final class TxnPlan {
         return op.kind() == TxnOp.Kind.CREATE || op.kind() == TxnOp.Kind.CREATE_EPHEMERAL;
     }
 
-    /**
-     * Makes the request.
-     *
-     * @return what to send
-     * @throws TooLargeException if it needs more conditions than etcd takes
-     */
     TxnRequest request() {
-        empty = absences.atMost(CONDITIONS_MAX - versionConditions);
+        empty = emptyRanges.atMost(CONDITIONS_MAX - versionConditions);
         if (empty.size() + versionConditions > CONDITIONS_MAX) {
-            throw new TooLargeException("transaction needs more conditions than etcd takes: count="
+            throw new TooLargeException("transaction needs more conditions than etcd allows: count="
                     + (empty.size() + versionConditions) + ", max=" + CONDITIONS_MAX + ", txn=" + txn
                     + "; create keys of fewer directories at once");
         }
@@ -100,13 +86,13 @@ final class TxnPlan {
             if (!creates(op)) {
                 ByteString key = keys.bytes(op.key());
                 request.addCompare(versionIs(key, op.expected()));
-                request.addFailure(show(KeyRange.ofKey(key)));
+                request.addFailure(readKeys(KeyRange.ofKey(key)));
             }
             apply(op).ifPresent(request::addSuccess);
         }
         for (KeyRange range : empty) {
             request.addCompare(isEmpty(range));
-            request.addFailure(show(range));
+            request.addFailure(readKeys(range));
         }
         return request.build();
     }
@@ -122,7 +108,7 @@ final class TxnPlan {
                 .build();
     }
 
-    /** Holds if no key of the range exists: each one that does has a revision of its creation. */
+    /** True if the range is empty, since every existing key has a non-zero create revision. */
     private static Compare isEmpty(KeyRange range) {
         return Compare.newBuilder()
                 .setKey(range.from())
@@ -133,7 +119,7 @@ final class TxnPlan {
                 .build();
     }
 
-    private static RequestOp show(KeyRange range) {
+    private static RequestOp readKeys(KeyRange range) {
         return RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder()
                         .setKey(range.from())
@@ -165,23 +151,20 @@ final class TxnPlan {
     }
 
     /**
-     * Reads the answer.
-     *
-     * @param answer what etcd answered to the last {@link #request}
-     * @return the result; empty if only ranges that were joined were not empty: then nothing was applied, and the next
-     *     request will be another
+     * Interprets the reply to the last {@link #request}. Returns empty if only a merged range failed its comparison:
+     * nothing was applied, and the next request merges differently.
      */
-    Optional<TxnResult> decide(TxnResponse answer) {
-        long revision = answer.getHeader().getRevision();
-        if (answer.getSucceeded()) {
+    Optional<TxnResult> decide(TxnResponse response) {
+        long revision = response.getHeader().getRevision();
+        if (response.getSucceeded()) {
             List<Version> versions = new ArrayList<>();
             for (TxnOp op : txn.ops()) {
                 versions.add(versionAfter(op, revision));
             }
             return Optional.of(new TxnResult.Committed(revision, versions));
         }
-        Existing existing = new Existing(answer);
-        absences.learn(existing.keys.keySet());
+        Existing existing = new Existing(response);
+        emptyRanges.learn(existing.keys.keySet());
         return existing.isComplete() ? existing.firstConflict() : Optional.empty();
     }
 
@@ -193,27 +176,27 @@ final class TxnPlan {
         };
     }
 
-    /** What the answer to a transaction that was not applied shows of the keys it is about. */
+    /** The keys returned by the failure branch. */
     private final class Existing {
         private final TreeMap<ByteString, Long> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-        private final Map<KeyRange, Boolean> cutShort = new HashMap<>();
+        private final Map<KeyRange, Boolean> truncated = new HashMap<>();
 
-        Existing(TxnResponse answer) {
-            for (int i = 0; i < answer.getResponsesCount(); i++) {
-                RangeResponse shown = answer.getResponses(i).getResponseRange();
+        Existing(TxnResponse response) {
+            for (int i = 0; i < response.getResponsesCount(); i++) {
+                RangeResponse shown = response.getResponses(i).getResponseRange();
                 for (KeyValue key : shown.getKvsList()) {
                     keys.put(key.getKey(), key.getModRevision());
                 }
                 if (i >= versionConditions) {
-                    cutShort.put(empty.get(i - versionConditions), shown.getMore());
+                    truncated.put(empty.get(i - versionConditions), shown.getMore());
                 }
             }
         }
 
-        /** Whether no condition of its own hides behind too many keys of a range that was joined. */
+        /** Returns false if the result for a merged range was truncated, which could hide a real conflict. */
         boolean isComplete() {
-            return cutShort.entrySet().stream()
-                    .noneMatch(range -> range.getValue() && !absences.isExact(range.getKey()));
+            return truncated.entrySet().stream()
+                    .noneMatch(range -> range.getValue() && !emptyRanges.isExact(range.getKey()));
         }
 
         Optional<TxnResult> firstConflict() {

@@ -1,11 +1,11 @@
 /**
- * Coordination on etcd, by etcd's own protocol with the classes that jetcd generates for it. Entry: {@link
- * io.tidemark.coordination.etcd.EtcdCoordinationProvider}, found by the scheme {@code etcd}.
+ * The etcd back end, built on jetcd's generated gRPC stubs. {@link
+ * io.tidemark.coordination.etcd.EtcdCoordinationProvider} handles the scheme {@code etcd}.
  *
- * <p>One loop thread per client owns all state; the network thread only hands over what it received, and users are
- * called back on the callback executor. A client talks to one member at a time and moves on to the next when that one
- * cannot be reached or has lost the quorum. A session is a lease, a transaction is one transaction of etcd, a watch is
- * a range read at some revision with a stream of changes from the next one on.
+ * <p>One loop thread per client owns all state. The network thread only passes replies to it, and user callbacks run on
+ * the callback executor. A client uses one member at a time and fails over when that member is unreachable or has no
+ * quorum. A session is a lease, a transaction is one etcd transaction, and a watch is a range read followed by a stream
+ * of changes.
  */
 @NullMarked
 package io.tidemark.coordination.etcd;

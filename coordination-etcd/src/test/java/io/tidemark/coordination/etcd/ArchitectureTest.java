@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.util.Random;
 import java.util.UUID;
 
-/** What this module may know and call. There is no list of exceptions. */
+/** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination.etcd", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     @ArchTest
@@ -30,7 +30,6 @@ final class ArchitectureTest {
                     "org.jspecify..",
                     "org.slf4j..");
 
-    // A channel is made in one place and asked in another; nobody else sees the network.
     @ArchTest
     static final ArchRule NETTY_STAYS_WHERE_CHANNELS_ARE_MADE = noClasses()
             .that()
@@ -44,7 +43,7 @@ final class ArchitectureTest {
             .resideInAPackage("io.grpc.netty..");
 
     @ArchTest
-    static final ArchRule CLOCKS_THREADS_AND_CHANCE_ARE_PASSED_IN = noClasses()
+    static final ArchRule CLOCKS_THREADS_AND_RANDOMNESS_ARE_PASSED_IN = noClasses()
             .should()
             .callMethod(System.class, "nanoTime")
             .orShould()

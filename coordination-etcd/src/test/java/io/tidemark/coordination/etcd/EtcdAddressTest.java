@@ -15,7 +15,6 @@ class EtcdAddressTest {
         return new EtcdAddress.Member(host, port);
     }
 
-    // The form that the documentation names.
     @Test
     void shouldReadMembersAndPrefix() {
         EtcdAddress address = EtcdAddress.parse(URI.create("etcd://h1:2379,h2:2380/a/b"));
@@ -23,7 +22,6 @@ class EtcdAddressTest {
         assertEquals("h1:2379,h2:2380", address.servers());
     }
 
-    // What is left out has etcd's usual value.
     @Test
     void shouldTakeDefaultsForPortAndPrefix() {
         assertEquals(new EtcdAddress(List.of(member("h1", 2379)), ""), EtcdAddress.parse(URI.create("etcd://h1")));
@@ -35,7 +33,6 @@ class EtcdAddressTest {
         assertEquals("::1", numeric.members().get(0).plainHost());
     }
 
-    // Anything else is refused at once, not by a connection that never comes.
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -49,11 +46,10 @@ class EtcdAddressTest {
                 "etcd://h1/a?b=c",
                 "etcd://h1/a#b"
             })
-    void shouldRejectWhatIsNoAddress(String text) {
+    void shouldRejectMalformedAddresses(String text) {
         assertThrows(IllegalArgumentException.class, () -> EtcdAddress.parse(URI.create(text)));
     }
 
-    // Secrets do not belong into an address, and must not come back in a message.
     @Test
     void shouldRejectCredentialsWithoutRepeatingThem() {
         IllegalArgumentException rejected = assertThrows(

@@ -12,14 +12,14 @@ import java.time.Duration;
 /** Three real members of etcd in processes of their own. */
 final class EtcdCluster extends ServiceEnsemble<EtcdServer> {
     private static final Duration TTL = Duration.ofSeconds(3);
-    /** More than the acknowledgements of the answer before. */
+    /** Exceeds the acknowledgements of the previous reply. */
     private static final int REQUEST_BYTES_MIN = 100;
 
     private boolean usersEnabled;
 
-    /** Starts them with their data below a folder. */
-    EtcdCluster(Path folder) {
-        super("etcd", EtcdServer.members(folder, MEMBERS));
+    /** Starts them with their data below a directory. */
+    EtcdCluster(Path directory) {
+        super("etcd", EtcdServer.members(directory, MEMBERS));
     }
 
     @Override

@@ -9,15 +9,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the contract says of the back end, on three real servers, which the cases use one after the other. */
+/** The service contract on a shared three-member cluster. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdClusterServiceTest extends ServiceSuite {
     private EtcdCluster ensemble;
     private int cases;
 
     @BeforeAll
-    void open(@TempDir Path folder) {
-        ensemble = new EtcdCluster(folder);
+    void open(@TempDir Path directory) {
+        ensemble = new EtcdCluster(directory);
     }
 
     @AfterAll

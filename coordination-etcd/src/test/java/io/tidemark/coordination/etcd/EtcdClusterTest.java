@@ -8,10 +8,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The faults of single members, with a cluster of three. */
 class EtcdClusterTest extends EnsembleContract {
     @TempDir
-    static Path folder;
+    static Path directory;
 
     @Override
     protected EnsembleFixture openFixture() {
-        return new EtcdCluster(folder);
+        return new EtcdCluster(directory);
     }
 }

@@ -17,8 +17,8 @@ class EtcdContractTest extends CoordinationContract implements IdleContract, Hos
     Path guardedDirectory;
 
     @BeforeAll
-    static void open(@TempDir Path folder) {
-        servers = new EtcdServers(folder);
+    static void open(@TempDir Path directory) {
+        servers = new EtcdServers(directory);
     }
 
     @AfterAll

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class EtcdFixture implements CoordinationFixture {
     private static final Duration TTL = Duration.ofSeconds(5);
     private static final Duration EXPIRY_SLACK = Duration.ofSeconds(6);
-    /** More than the acknowledgements of the answer before. */
+    /** Exceeds the acknowledgements of the previous reply. */
     private static final long WRITE_BYTES_MIN = 100;
 
     private static final long PASS_NS = Duration.ofMillis(2).toNanos();
@@ -36,7 +36,7 @@ final class EtcdFixture implements CoordinationFixture {
     private final Path guardedDirectory;
     private @Nullable EtcdServer guarded;
 
-    /** Uses one of the servers, and gives it back in the end; one with users gets a folder. */
+    /** Uses one of the servers, and gives it back in the end; one with users gets a directory. */
     EtcdFixture(EtcdServers servers, Path guardedDirectory) {
         this.servers = servers;
         this.server = servers.take();
@@ -67,7 +67,7 @@ final class EtcdFixture implements CoordinationFixture {
     public void cutOff(Coordination client) {
         TcpProxy proxy = proxy(client);
         if (losing.remove(client)) {
-            // A write that was not sent yet would rightly not count as lost.
+            // Wait for the write to be sent; an unsent write has a known outcome.
             Await.until(() -> "a request is lost", () -> proxy.lostRequestBytes() >= WRITE_BYTES_MIN);
         }
         proxy.cut();

@@ -47,7 +47,7 @@ class EtcdQuotaTest {
 
     @Test
     void shouldTrustOnlyLimitsThatAreCheckedBeforeTheProposal() {
-        assertEquals(EtcdReply.Outcome.REFUSED, outcome("etcdserver: too many requests"));
+        assertEquals(EtcdReply.Outcome.REJECTED, outcome("etcdserver: too many requests"));
         assertEquals(EtcdReply.Outcome.LIMIT_EXCEEDED, outcome("gRPC message exceeds maximum size"));
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What is logged, and what failures say, with real servers. Alone, because all of this process's log is read. */
+/** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
 @Timeout(180)
 class EtcdSecretsTest {
@@ -32,7 +32,7 @@ class EtcdSecretsTest {
     private static final String PASSWORD = "known-to-members";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static Txn create(Key key) {
         return Txn.builder().create(key, VALUE).build();
@@ -59,12 +59,12 @@ class EtcdSecretsTest {
     // All that is logged, at the finest level, by us and by the libraries below: no secret, and none in failures.
     @Test
     void shouldShowNoSecretInLogsAndFailures() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
         TlsStore trust = TlsStore.of(own.trustPkcs12(), Secret.of(TestIdentity.PASSWORD));
         TlsStore key = TlsStore.of(own.pkcs12(), Secret.of(TestIdentity.PASSWORD));
         try (SecretLeaks leaks = SecretLeaks.watch(PASSWORD, "wrong-password", TestIdentity.PASSWORD);
-                EtcdServer plain = EtcdServer.start(folder.resolve("users"));
-                EtcdServer encrypted = EtcdServer.startTls(folder.resolve("tls"), own)) {
+                EtcdServer plain = EtcdServer.start(directory.resolve("users"));
+                EtcdServer encrypted = EtcdServer.startTls(directory.resolve("tls"), own)) {
             plain.enableUsers("member", PASSWORD, "/test");
             try (Coordination client = Coordinations.open(plain.uri("/test"), user("member", PASSWORD))) {
                 assertServes(client);

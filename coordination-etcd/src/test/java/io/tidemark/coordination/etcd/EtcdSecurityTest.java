@@ -43,7 +43,7 @@ class EtcdSecurityTest {
     private static final String PASSWORD = "known-to-members";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static Txn create(Key key) {
         return Txn.builder().create(key, VALUE).build();
@@ -63,7 +63,7 @@ class EtcdSecurityTest {
     }
 
     private EtcdServer startWithUsers() {
-        EtcdServer server = EtcdServer.start(folder);
+        EtcdServer server = EtcdServer.start(directory);
         server.enableUsers("member", PASSWORD, "/test");
         return server;
     }
@@ -101,7 +101,6 @@ class EtcdSecurityTest {
         }
     }
 
-    // Wrong password, unknown user, no user: refused at once, and no secret is shown.
     @Test
     void shouldDenyWrongAndMissingCredentials() {
         try (EtcdServer server = startWithUsers()) {
@@ -119,7 +118,7 @@ class EtcdSecurityTest {
         }
     }
 
-    // The right user, but keys of others: each call is denied by itself, and a watch is refused for good.
+    // Each call is denied individually, and a watch is rejected permanently.
     @Test
     void shouldDenyKeysOfOthers() {
         try (EtcdServer server = startWithUsers();
@@ -133,7 +132,6 @@ class EtcdSecurityTest {
         }
     }
 
-    // SASL is not etcd's: told when the client is opened.
     @Test
     void shouldRejectAnotherMethod() {
         CoordinationConfig sasl = config().credentials(Credentials.sasl("member", Secret.of(PASSWORD)))
@@ -141,10 +139,9 @@ class EtcdSecurityTest {
         assertThrows(IllegalArgumentException.class, () -> Coordinations.open("etcd://127.0.0.1:1/", sasl));
     }
 
-    // Credentials for a cluster without users do no harm.
     @Test
-    void shouldServeWhoGivesAPasswordWithoutNeed() {
-        try (EtcdServer server = EtcdServer.start(folder);
+    void shouldIgnoreCredentialsWhenAuthIsDisabled() {
+        try (EtcdServer server = EtcdServer.start(directory);
                 Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD))) {
             assertServes(client);
         }
@@ -153,9 +150,9 @@ class EtcdSecurityTest {
     // The server's certificate is trusted, from PEM and from PKCS12; another one is not.
     @Test
     void shouldEncryptToATrustedServerOnly() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
-        TestIdentity stranger = TestIdentity.create(folder, "stranger", "ip:127.0.0.1");
-        try (EtcdServer server = EtcdServer.startTls(folder, own)) {
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
+        TestIdentity stranger = TestIdentity.create(directory, "stranger", "ip:127.0.0.1");
+        try (EtcdServer server = EtcdServer.startTls(directory, own)) {
             TlsConfig right = TlsConfig.ofTrust(TlsStore.of(own.certificatePem()));
             try (Coordination client = Coordinations.open(server.uri("/pem"), tls(right))) {
                 assertServes(client);
@@ -173,11 +170,11 @@ class EtcdSecurityTest {
         }
     }
 
-    // A certificate for another host is refused, unless the caller does not mind.
+    // A certificate for another host is rejected unless verification is disabled.
     @Test
     void shouldCheckTheHostName() {
-        TestIdentity elsewhere = TestIdentity.create(folder, "elsewhere", "dns:elsewhere.example");
-        try (EtcdServer server = EtcdServer.startTls(folder, elsewhere)) {
+        TestIdentity elsewhere = TestIdentity.create(directory, "elsewhere", "dns:elsewhere.example");
+        try (EtcdServer server = EtcdServer.startTls(directory, elsewhere)) {
             TlsConfig checked = TlsConfig.ofTrust(TlsStore.of(elsewhere.certificatePem()));
             try (Coordination client = Coordinations.open(server.uri("/no"), tls(checked))) {
                 assertDenied(client.commit(create(KEY)));
@@ -188,14 +185,14 @@ class EtcdSecurityTest {
         }
     }
 
-    // A server that asks for certificates takes the right one, and neither another nor none.
     @Test
-    void shouldProveWhoTheClientIs() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
-        TestIdentity member = TestIdentity.create(folder, "member", "dns:member");
-        TestIdentity stranger = TestIdentity.create(folder, "stranger", "dns:stranger");
+    void shouldAuthenticateWithAClientCertificate() {
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
+        TestIdentity member = TestIdentity.create(directory, "member", "dns:member");
+        TestIdentity stranger = TestIdentity.create(directory, "stranger", "dns:stranger");
         String trusted = member.certificatePem().toString();
-        try (EtcdServer server = EtcdServer.startTls(folder, own, "--client-cert-auth", "--trusted-ca-file", trusted)) {
+        try (EtcdServer server =
+                EtcdServer.startTls(directory, own, "--client-cert-auth", "--trusted-ca-file", trusted)) {
             TlsConfig none = TlsConfig.ofTrust(TlsStore.of(own.certificatePem()));
             try (Coordination client =
                     Coordinations.open(server.uri("/pem"), tls(none.withKey(TlsStore.of(member.bothPem()))))) {
@@ -213,10 +210,9 @@ class EtcdSecurityTest {
         }
     }
 
-    // Files that are not there: told at the first call, with their names, and without an endless loop.
     @Test
     void shouldNameTlsFilesThatCannotBeRead() {
-        TlsConfig missing = TlsConfig.ofTrust(TlsStore.of(folder.resolve("missing.pem")));
+        TlsConfig missing = TlsConfig.ofTrust(TlsStore.of(directory.resolve("missing.pem")));
         try (Coordination client = Coordinations.open("etcd://127.0.0.1:1/", tls(missing))) {
             CompletionStage<Optional<Entry>> call = client.get(KEY, ReadMode.LOCAL);
             String text = String.valueOf(
@@ -225,7 +221,6 @@ class EtcdSecurityTest {
         }
     }
 
-    /** Sees nothing. */
     private static final class Quiet implements WatchListener {
         @Override
         public void onSnapshot(Listing state) {}

@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real etcd in a process of its own, on free ports of the loopback address, with its data in a folder. It can be
+ * A real etcd in a process of its own, on free ports of the loopback address, with its data in a directory. It can be
  * killed and started again on the same ports. It ends with this process in any case: its guard, a shell, kills it when
  * the pipe to this process closes.
  */
@@ -49,7 +49,7 @@ final class EtcdServer extends ServiceMember {
     private static final String BINARY = "etcd";
     private static final int PORTS_TRIED_MAX = 10;
 
-    private final Path folder;
+    private final Path directory;
     private final String name;
     private final Optional<TestIdentity> identity;
     private final List<String> options;
@@ -59,25 +59,25 @@ final class EtcdServer extends ServiceMember {
     private int healthPort;
     private @Nullable ManagedChannel admin;
 
-    private EtcdServer(Path folder, String name, Optional<TestIdentity> identity, List<String> options) {
-        this.folder = folder;
+    private EtcdServer(Path directory, String name, Optional<TestIdentity> identity, List<String> options) {
+        this.directory = directory;
         this.name = name;
         this.identity = identity;
         this.options = options;
     }
 
-    /** Starts a server that keeps its data below a folder, which the caller deletes. */
-    static EtcdServer start(Path folder) {
-        return start(folder, Optional.empty(), List.of());
+    /** Starts a server that keeps its data below a directory, which the caller deletes. */
+    static EtcdServer start(Path directory) {
+        return start(directory, Optional.empty(), List.of());
     }
 
     /** Starts a server that takes encrypted connections only. */
-    static EtcdServer startTls(Path folder, TestIdentity identity, String... options) {
-        return start(folder, Optional.of(identity), List.of(options));
+    static EtcdServer startTls(Path directory, TestIdentity identity, String... options) {
+        return start(directory, Optional.of(identity), List.of(options));
     }
 
-    static EtcdServer start(Path folder, Optional<TestIdentity> identity, List<String> options) {
-        EtcdServer server = new EtcdServer(folder, "test", identity, options);
+    static EtcdServer start(Path directory, Optional<TestIdentity> identity, List<String> options) {
+        EtcdServer server = new EtcdServer(directory, "test", identity, options);
         for (int tried = 1; ; tried++) {
             server.choosePorts();
             server.cluster = server.peer();
@@ -85,18 +85,18 @@ final class EtcdServer extends ServiceMember {
             if (server.servesOrEnds()) {
                 return server;
             }
-            // Somebody else took a port meanwhile.
+            // Another process took one of the ports.
             if (tried == PORTS_TRIED_MAX) {
                 throw new AssertionError("etcd does not start: log=" + server.logText());
             }
         }
     }
 
-    /** Prepares the members of a cluster, each with its data below a folder. */
-    static List<EtcdServer> members(Path folder, int count) {
+    /** Prepares the members of a cluster, each with its data below a directory. */
+    static List<EtcdServer> members(Path directory, int count) {
         List<EtcdServer> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Path own = folder.resolve("etcd-" + i);
+            Path own = directory.resolve("etcd-" + i);
             members.add(new EtcdServer(own, "m" + i, Optional.empty(), List.of()));
         }
         members.forEach(EtcdServer::choosePorts);
@@ -131,7 +131,7 @@ final class EtcdServer extends ServiceMember {
         String peerUrl = "http://127.0.0.1:" + peerPort;
         List<String> command = new ArrayList<>(List.of(binary()));
         command.addAll(
-                List.of("--name", name, "--data-dir", folder.resolve("data").toString()));
+                List.of("--name", name, "--data-dir", directory.resolve("data").toString()));
         command.addAll(List.of("--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl));
         command.addAll(List.of("--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl));
         command.addAll(List.of("--initial-cluster", cluster));
@@ -143,11 +143,11 @@ final class EtcdServer extends ServiceMember {
                 own.keyPem().toString())));
         command.addAll(options);
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
         } catch (IOException failed) {
-            throw new UncheckedIOException("folder cannot be made: folder=" + folder, failed);
+            throw new UncheckedIOException("directory cannot be made: directory=" + directory, failed);
         }
-        launch(command, folder.resolve("etcd.log"));
+        launch(command, directory.resolve("etcd.log"));
     }
 
     private static String binary() {
@@ -161,7 +161,7 @@ final class EtcdServer extends ServiceMember {
                 + " apt-get update && apt-get install -y etcd-server");
     }
 
-    /** What it says on the port for its health; empty if that is nothing good. */
+    /** Returns the body of a health endpoint, or an empty string on failure. */
     private String read(String path) {
         try {
             URI uri = URI.create("http://127.0.0.1:" + healthPort + path);
@@ -225,7 +225,7 @@ final class EtcdServer extends ServiceMember {
         }
     }
 
-    /** Writes a key behind the back of all clients and gives the revision. */
+    /** Writes a raw etcd key and returns the revision. */
     long put(String key, String value) {
         return KVGrpc.newBlockingStub(admin())
                 .withWaitForReady()

@@ -38,8 +38,8 @@ class TxnConditionsTest {
     private Coordination client;
 
     @BeforeAll
-    void open(@TempDir Path folder) {
-        server = EtcdServer.start(folder);
+    void open(@TempDir Path directory) {
+        server = EtcdServer.start(directory);
         client = Coordinations.open(server.uri("/conditions"), CoordinationConfig.defaults());
     }
 
@@ -107,12 +107,12 @@ class TxnConditionsTest {
             ranges.add(KeyRange.ofKey(ByteString.copyFromUtf8("/k" + i)));
             between.add(ByteString.copyFromUtf8("/k" + i + "-beside"));
         }
-        Absences absences = new Absences(ranges);
-        assertEquals(4, absences.atMost(4).size());
-        assertEquals(1, absences.atMost(1).size());
-        absences.learn(between);
-        assertEquals(10, absences.atMost(4).size());
-        assertEquals(List.copyOf(ranges), absences.atMost(10));
+        EmptyRanges emptyRanges = new EmptyRanges(ranges);
+        assertEquals(4, emptyRanges.atMost(4).size());
+        assertEquals(1, emptyRanges.atMost(1).size());
+        emptyRanges.learn(between);
+        assertEquals(10, emptyRanges.atMost(4).size());
+        assertEquals(List.copyOf(ranges), emptyRanges.atMost(10));
     }
 
     // The same, seen by the caller.

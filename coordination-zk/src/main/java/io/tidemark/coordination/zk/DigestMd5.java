@@ -13,9 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The client's side of one DIGEST-MD5 exchange (RFC 2831, quality of protection {@code auth}): the password is not
- * sent, and the server proves that it knows it too. The JDK's own mechanism writes the password into its log at the
- * finest level, so it is not used. Not thread-safe.
+ * The client side of a DIGEST-MD5 exchange (RFC 2831, qop {@code auth}), which authenticates both parties without
+ * sending the password. The JDK's implementation is avoided because it logs the password at FINEST. Not thread-safe.
  */
 final class DigestMd5 {
     private static final Pattern DIRECTIVE =
@@ -29,37 +28,26 @@ final class DigestMd5 {
     private final String clientNonce;
     private String proof = "";
 
-    /**
-     * Prepares an exchange.
-     *
-     * @param user who the client is
-     * @param service the kind of service and its name, such as {@code zookeeper/zk-sasl-md5}
-     * @param clientNonce random and never used before
-     */
+    /** {@code service} is the digest URI. The nonce must be random and never reused. */
     DigestMd5(String user, String service, String clientNonce) {
         this.user = user;
         this.service = service;
         this.clientNonce = clientNonce;
     }
 
-    /**
-     * Answers the server's challenge.
-     *
-     * @param challenge what the server sent
-     * @param password the user's; not kept
-     * @return what to send; empty if the challenge is none that this can answer
-     */
+    /** Returns the response, or empty if the challenge is unsupported. Does not retain the password. */
     Optional<byte[]> respond(byte[] challenge, String password) {
-        Map<String, String> asked = directives(challenge);
-        String nonce = asked.getOrDefault("nonce", "");
-        boolean offersQuality = Arrays.asList(asked.getOrDefault("qop", QUALITY).split("[,\\s]+"))
+        Map<String, String> offered = directives(challenge);
+        String nonce = offered.getOrDefault("nonce", "");
+        boolean offersQuality = Arrays.asList(
+                        offered.getOrDefault("qop", QUALITY).split("[,\\s]+"))
                 .contains(QUALITY);
         if (nonce.isEmpty()
                 || !offersQuality
-                || !asked.getOrDefault("algorithm", "").equals("md5-sess")) {
+                || !offered.getOrDefault("algorithm", "").equals("md5-sess")) {
             return Optional.empty();
         }
-        String realm = asked.getOrDefault("realm", "");
+        String realm = offered.getOrDefault("realm", "");
         byte[] secret = md5(bytes(user), bytes(":"), bytes(realm), bytes(":"), bytes(password));
         String key = hex(md5(secret, utf8(":" + nonce + ":" + clientNonce)));
         Arrays.fill(secret, (byte) 0);
@@ -70,14 +58,9 @@ final class DigestMd5 {
         return Optional.of(utf8(text));
     }
 
-    /**
-     * Whether the server proves that it knows the password.
-     *
-     * @param answer its last message
-     * @return false also if nothing was answered yet
-     */
-    boolean isProof(byte[] answer) {
-        String given = directives(answer).getOrDefault("rspauth", "");
+    /** Returns whether the server's final message proves that it knows the password; false before {@link #respond}. */
+    boolean isProof(byte[] message) {
+        String given = directives(message).getOrDefault("rspauth", "");
         return !proof.isEmpty() && MessageDigest.isEqual(utf8(proof), utf8(given));
     }
 
@@ -105,7 +88,7 @@ final class DigestMd5 {
         return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    /** Text that has a form in ISO 8859-1 is hashed in it, any other in UTF-8: so says the RFC. */
+    /** The RFC requires ISO 8859-1 where possible, and UTF-8 otherwise. */
     private static byte[] bytes(String text) {
         Charset latin = StandardCharsets.ISO_8859_1;
         return latin.newEncoder().canEncode(text) ? text.getBytes(latin) : utf8(text);

@@ -3,40 +3,31 @@ package io.tidemark.coordination.zk;
 import java.util.function.BiConsumer;
 import org.apache.zookeeper.KeeperException.Code;
 
-/** Waits for the replies to several creations of directories. Owned by the loop. */
+/**
+ * Collects the replies to several directory creations and reports OK or the first error with its path. Confined to the
+ * loop.
+ */
 final class DirectoryReplies {
     private final BiConsumer<String, Code> done;
-    private Code verdict = Code.OK;
+    private Code result = Code.OK;
     private String where = "";
     private int missing;
 
-    /**
-     * Begins to wait.
-     *
-     * @param count how many replies will come
-     * @param done is given OK if nothing stands in the way any more, else the first other verdict with its path
-     */
     DirectoryReplies(int count, BiConsumer<String, Code> done) {
         this.missing = count;
         this.done = done;
     }
 
-    /**
-     * A reply came.
-     *
-     * @param path the directory
-     * @param code its verdict
-     */
     void arrived(String path, Code code) {
-        // A directory may exist, and one above it that was empty may be gone again: the next attempt will tell.
+        // The directory may already exist, or an empty parent may have been removed. The next attempt handles both.
         boolean harmless = code == Code.OK || code == Code.NODEEXISTS || code == Code.NONODE;
-        if (!harmless && verdict == Code.OK) {
-            verdict = code;
+        if (!harmless && result == Code.OK) {
+            result = code;
             where = path;
         }
         missing--;
         if (missing == 0) {
-            done.accept(where, verdict);
+            done.accept(where, result);
         }
     }
 }

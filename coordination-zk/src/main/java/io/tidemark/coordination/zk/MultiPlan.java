@@ -14,14 +14,13 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 
 /**
- * A transaction in ZooKeeper's operations, and the way back from their results. Not thread-safe.
+ * Translates a transaction into a ZooKeeper multi and interprets the results. Not thread-safe.
  *
- * <p>The creation of an entry becomes two operations: an empty node is created, then given its data. So entries have
- * versions from 1 on while directories stay at 0, and no check of an entry ever holds for a directory in its place.
- * Where an empty directory is in the way, its deletion comes before.
+ * <p>A create becomes two operations: create an empty node, then set its data. Entry versions thus start at 1 while
+ * directories stay at 0, so an entry's version never matches a directory. An empty directory at the same path is
+ * deleted first.
  */
 final class MultiPlan {
-    /** No operation of the transaction. */
     static final int NO_OP = -1;
 
     private static final int ANY_VERSION = -1;
@@ -32,42 +31,24 @@ final class MultiPlan {
     private final ZkPaths paths;
     private final ZkAcl acl;
     private final Set<Integer> replaced = new HashSet<>();
-    /** For each of ZooKeeper's operations, the index of the one it belongs to. */
+    /** Maps each ZooKeeper operation to the index of its transaction operation. */
     private final List<Integer> owners = new ArrayList<>();
 
-    /**
-     * Plans a transaction.
-     *
-     * @param txn the transaction
-     * @param paths turns keys into paths
-     * @param acl who may do what with new entries
-     */
     MultiPlan(Txn txn, ZkPaths paths, ZkAcl acl) {
         this.txn = txn;
         this.paths = paths;
         this.acl = acl;
     }
 
-    /**
-     * From now on an empty directory is deleted before an entry is created in its place. If it is not empty at that
-     * time, the transaction fails there.
-     *
-     * @param index the index of the creation
-     */
+    /** Makes the create at this index delete a directory first. The multi fails if the directory is not empty. */
     void replaceDirectory(int index) {
         replaced.add(index);
     }
 
-    /**
-     * The opposite of {@link #replaceDirectory}: the directory is gone.
-     *
-     * @param index the index of the creation
-     */
     void keepDirectory(int index) {
         replaced.remove(index);
     }
 
-    /** {@return the operations to send} */
     List<Op> ops() {
         owners.clear();
         List<Op> ops = new ArrayList<>();
@@ -98,21 +79,13 @@ final class MultiPlan {
         }
     }
 
-    /**
-     * The version of the node that a token stands for. One that no node of ours can have becomes one that never
-     * matches: -1 would match any.
-     */
+    /** Converts a token to a node version. Invalid tokens become one that never matches, since -1 would match any. */
     private static int nodeVersion(Version expected) {
         long token = expected.casToken();
         return token >= 0 && token < Integer.MAX_VALUE ? (int) token : Integer.MAX_VALUE;
     }
 
-    /**
-     * Finds the operation that failed.
-     *
-     * @param results the results of a failed multi
-     * @return its index in the transaction, or {@link #NO_OP}
-     */
+    /** Returns the transaction index of the failed operation, or {@link #NO_OP}. */
     int failedOp(List<OpResult> results) {
         for (int i = 0; i < results.size() && i < owners.size(); i++) {
             if (results.get(i) instanceof OpResult.ErrorResult error && error.getErr() != Code.OK.intValue()) {
@@ -122,13 +95,6 @@ final class MultiPlan {
         return NO_OP;
     }
 
-    /**
-     * Makes the result of a transaction that was applied.
-     *
-     * @param revision its revision
-     * @param results the results of the multi
-     * @return the versions of all operations
-     */
     TxnResult committed(long revision, List<OpResult> results) {
         List<Version> versions = new ArrayList<>();
         for (int i = 0; i < txn.ops().size(); i++) {
@@ -143,6 +109,6 @@ final class MultiPlan {
         if (result instanceof OpResult.SetDataResult set) {
             return NodeReader.version(set.getStat());
         }
-        throw new IllegalStateException("ZooKeeper answered a write with something else: result=" + result);
+        throw new IllegalStateException("unexpected result type for a ZooKeeper write: result=" + result);
     }
 }

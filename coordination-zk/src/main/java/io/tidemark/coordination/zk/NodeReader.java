@@ -16,48 +16,34 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads many nodes over one connection, a bounded number at a time, and gives the entries among them. Used once. Owned
- * by the loop. The result is not one moment of the store: each node is as it was at {@link Result#fromRevision} or
- * later.
+ * Reads many nodes with a bounded number of requests in flight. The result is not a consistent snapshot: each node
+ * reflects {@link Result#fromRevision} or later. Single use; confined to the loop.
  */
 final class NodeReader {
     private static final int IN_FLIGHT_MAX = 128;
 
-    /** How far down to read. */
+    /** Selects the given nodes, their children, or their whole subtrees. */
     enum Depth {
-        /** Only the nodes asked for. */
         NODES,
-        /** Only the children of the nodes asked for. */
         CHILDREN,
-        /** The nodes asked for and all below them. */
         SUBTREE
     }
 
-    /** Takes the result, on the loop. */
+    /** Receives the result once, on the loop. */
     interface Receiver {
-        /**
-         * All was read.
-         *
-         * @param result the entries
-         */
         void onRead(Result result);
 
-        /**
-         * The connection broke, or a server refused a request.
-         *
-         * @param code the verdict
-         * @param replied whether a server gave it
-         */
+        /** {@code replied} distinguishes a server's rejection from a connection loss. */
         void onFailed(Code code, boolean replied);
     }
 
     /**
-     * What was read.
+     * The result of a read.
      *
-     * @param fromRevision the last transaction before the reading began; all its effects show
-     * @param toRevision the last transaction of which an effect may show
+     * @param fromRevision all transactions up to this one are visible
+     * @param toRevision no later transaction is visible
      * @param entries the entries, sorted by key
-     * @param absent the nodes that were read and hold no entry, each with the revision of the store that showed it
+     * @param absent the paths without an entry, each with the revision at which it was read
      */
     record Result(long fromRevision, long toRevision, List<Entry> entries, Map<String, Long> absent) {}
 
@@ -73,14 +59,6 @@ final class NodeReader {
     private int inFlight;
     private boolean over;
 
-    /**
-     * Prepares to read.
-     *
-     * @param client the connection
-     * @param paths turns paths into keys
-     * @param depth how far down to read
-     * @param receiver takes the result
-     */
     NodeReader(RevisionClient client, ZkPaths paths, Depth depth, Receiver receiver) {
         this.client = client;
         this.paths = paths;
@@ -88,11 +66,6 @@ final class NodeReader {
         this.receiver = receiver;
     }
 
-    /**
-     * Begins to read; the receiver is called once.
-     *
-     * @param tops the paths of the nodes
-     */
     void read(Iterable<String> tops) {
         for (String top : tops) {
             todo.add(depth == Depth.CHILDREN ? () -> listChildren(top) : () -> readNode(top));
@@ -149,7 +122,7 @@ final class NodeReader {
         });
     }
 
-    /** Counts a reply; true if the reading goes on. */
+    /** Records a reply and returns whether to continue. */
     private boolean arrived(Reply<?> reply) {
         inFlight--;
         if (over) {
@@ -167,25 +140,11 @@ final class NodeReader {
         return true;
     }
 
-    /**
-     * Makes an entry of a node.
-     *
-     * @param key its key
-     * @param data its data
-     * @param stat its versions
-     * @return the entry
-     */
     static Entry entry(Key key, byte[] data, Stat stat) {
         long owner = stat.getEphemeralOwner();
         return new Entry(key, data, version(stat), owner == 0 ? OptionalLong.empty() : OptionalLong.of(owner));
     }
 
-    /**
-     * Makes the version of an entry.
-     *
-     * @param stat those of its node
-     * @return the version
-     */
     static Version version(Stat stat) {
         return new Version(stat.getCzxid(), stat.getMzxid(), stat.getVersion());
     }

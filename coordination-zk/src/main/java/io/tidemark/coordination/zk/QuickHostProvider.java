@@ -7,20 +7,14 @@ import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.StaticHostProvider;
 
 /**
- * Chooses servers as ZooKeeper's client does by itself, but pauses for a tenth of a second instead of a whole one when
- * all were tried. Before each attempt the client pauses a random part of a second anyway, and a session whose time to
- * live is a few seconds cannot spare more. Called by the client's threads.
+ * ZooKeeper's default host provider with the pause after each round reduced from 1 s to 100 ms. The client already
+ * waits up to a second before each attempt, and a short TTL cannot afford more. Called on the client's threads.
  */
 final class QuickHostProvider implements HostProvider {
     private static final long PAUSE_MS_MAX = 100;
 
     private final HostProvider servers;
 
-    /**
-     * Takes the servers in a random order.
-     *
-     * @param address names them
-     */
     QuickHostProvider(ZkAddress address) {
         servers = new StaticHostProvider(new ConnectStringParser(address.servers()).getServerAddresses());
     }

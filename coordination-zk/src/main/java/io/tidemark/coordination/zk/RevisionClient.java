@@ -29,55 +29,32 @@ import org.apache.zookeeper.proto.SetSASLResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ZooKeeper's client, with the one thing that its public calls leave out: the transaction number (zxid) which the
- * server puts into the header of every reply. It is the revision of a commit, tells how old a read is, and whether an
- * error came from a server at all. Any thread; replies are handed to the loop.
+ * A ZooKeeper client that exposes the zxid in each reply header. The zxid gives the revision of a commit and the age of
+ * a read, and shows whether an error came from a server. Thread-safe; replies are passed to the loop.
  */
 final class RevisionClient extends ZooKeeper {
     private static final int ANY_VERSION = -1;
-    private static final List<Op> AGREEMENT = List.of(Op.check("/", ANY_VERSION));
+    private static final List<Op> NO_OP = List.of(Op.check("/", ANY_VERSION));
 
     private final Executor loop;
 
-    /**
-     * Begins to connect, in threads of its own that are named after the calling one.
-     *
-     * @param address the ensemble
-     * @param timeoutMs the session timeout to ask for
-     * @param watcher receives states and watch events, on a thread of the client
-     * @param config further settings
-     * @param loop where replies are handed over
-     * @throws IOException if the client cannot be made
-     */
+    /** Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. */
     RevisionClient(ZkAddress address, int timeoutMs, Watcher watcher, ZKClientConfig config, Executor loop)
             throws IOException {
         super(address.servers(), timeoutMs, watcher, false, new QuickHostProvider(address), config);
         this.loop = loop;
     }
 
-    /** {@return the last transaction that any reply on this connection has shown} */
     long lastRevision() {
         return cnxn.getLastZxid();
     }
 
-    /**
-     * Applies operations, all or none.
-     *
-     * @param ops the operations
-     * @param receiver is given their results; on failure the value tells which of them failed
-     */
     void multi(List<Op> ops, Consumer<Reply<List<OpResult>>> receiver) {
         ReplyHeader header = new ReplyHeader();
         AsyncCallback.MultiCallback callback = (rc, path, context, results) -> reply(rc, header, results, receiver);
         queue(OpCode.multi, header, new MultiOperationRecord(ops), new MultiResponse(), callback);
     }
 
-    /**
-     * Reads a node.
-     *
-     * @param path its path
-     * @param receiver is given the node, or NONODE
-     */
     void read(String path, Consumer<Reply<ZkNode>> receiver) {
         ReplyHeader header = new ReplyHeader();
         AsyncCallback.DataCallback callback = (rc, at, context, data, stat) ->
@@ -85,12 +62,6 @@ final class RevisionClient extends ZooKeeper {
         queue(OpCode.getData, header, new GetDataRequest(path, false), new GetDataResponse(), callback);
     }
 
-    /**
-     * Reads the names of the children of a node.
-     *
-     * @param path its path
-     * @param receiver is given the names, or NONODE
-     */
     void children(String path, Consumer<Reply<List<String>>> receiver) {
         ReplyHeader header = new ReplyHeader();
         AsyncCallback.Children2Callback callback = (rc, at, context, names, stat) -> reply(rc, header, names, receiver);
@@ -98,22 +69,14 @@ final class RevisionClient extends ZooKeeper {
     }
 
     /**
-     * Has the ensemble agree on a transaction that changes nothing. An answer, whatever it says, proves that the leader
-     * had its quorum after the request was sent; a read or a sync would not, since a follower answers the one and a
-     * leader that was deposed the other, both for as long as it takes them to notice.
-     *
-     * @param receiver is told whether a server answered
+     * Commits a no-op transaction. Any reply proves that the leader had a quorum after the request was sent. A read or
+     * sync does not: an isolated follower or deposed leader serves those until it notices.
      */
-    void agree(Consumer<Reply<List<OpResult>>> receiver) {
-        multi(AGREEMENT, receiver);
+    void confirmQuorum(Consumer<Reply<List<OpResult>>> receiver) {
+        multi(NO_OP, receiver);
     }
 
-    /**
-     * Sends one step of a SASL exchange.
-     *
-     * @param token what the mechanism says
-     * @param receiver is given the server's answer; its revision is always 0
-     */
+    /** Sends one SASL token. The reply's revision is always 0. */
     void sasl(byte[] token, Consumer<Reply<byte[]>> receiver) {
         ReplyHeader header = new ReplyHeader();
         SetSASLResponse response = new SetSASLResponse();
@@ -121,43 +84,21 @@ final class RevisionClient extends ZooKeeper {
         queue(OpCode.sasl, header, new GetSASLRequest(token), response, callback);
     }
 
-    /**
-     * Creates a node outside of a transaction.
-     *
-     * @param path its path
-     * @param acl who may do what with it
-     * @param mode how long it lives
-     * @param receiver is given the verdict
-     */
     void createDirectory(String path, List<ACL> acl, CreateMode mode, Consumer<Code> receiver) {
-        create(path, null, acl, mode, (rc, at, context, name, stat) -> hand(Code.get(rc), receiver), null);
+        create(path, null, acl, mode, (rc, at, context, name, stat) -> dispatch(Code.get(rc), receiver), null);
     }
 
-    /**
-     * Watches a node and all below it; the watcher of the constructor receives the events.
-     *
-     * @param path the top
-     * @param receiver is given the verdict
-     */
+    /** Adds a recursive watch whose events go to the constructor's watcher. */
     void watchBelow(String path, Consumer<Code> receiver) {
-        addWatch(path, AddWatchMode.PERSISTENT_RECURSIVE, (rc, at, context) -> hand(Code.get(rc), receiver), null);
+        addWatch(path, AddWatchMode.PERSISTENT_RECURSIVE, (rc, at, context) -> dispatch(Code.get(rc), receiver), null);
     }
 
-    /**
-     * Ends the watch on a node.
-     *
-     * @param path the top
-     * @param receiver is given the verdict
-     */
     void unwatch(String path, Consumer<Code> receiver) {
-        removeAllWatches(path, Watcher.WatcherType.Any, true, (rc, at, context) -> hand(Code.get(rc), receiver), null);
+        removeAllWatches(
+                path, Watcher.WatcherType.Any, true, (rc, at, context) -> dispatch(Code.get(rc), receiver), null);
     }
 
-    /**
-     * Asks the server to end the session, which removes its ephemeral nodes. Nothing can be asked after it.
-     *
-     * @param receiver is told whether a server confirmed it
-     */
+    /** Closes the session on the server, deleting its ephemeral nodes. No request may follow. */
     void endSession(Consumer<Reply<Void>> receiver) {
         ReplyHeader header = new ReplyHeader();
         AsyncCallback.VoidCallback callback = (rc, at, context) -> reply(rc, header, null, receiver);
@@ -165,12 +106,8 @@ final class RevisionClient extends ZooKeeper {
     }
 
     /**
-     * Ends the threads of the client, without asking the server to end the session. Blocks. The inherited close would
-     * ask, and wait for a server that accepts connections but never answers.
-     *
-     * @param waitMs how long to wait for their end
-     * @return true if they have ended
-     * @throws InterruptedException if the calling thread was interrupted
+     * Stops the client's threads without closing the session, and returns whether they exited in time. The inherited
+     * close would hang on a server that accepts connections but never replies.
      */
     boolean endThreads(int waitMs) throws InterruptedException {
         cnxn.disconnect();
@@ -199,10 +136,10 @@ final class RevisionClient extends ZooKeeper {
     }
 
     private <T> void reply(int rc, ReplyHeader header, @Nullable T value, Consumer<Reply<T>> receiver) {
-        hand(new Reply<>(Code.get(rc), header.getZxid(), value), receiver);
+        dispatch(new Reply<>(Code.get(rc), header.getZxid(), value), receiver);
     }
 
-    private <R> void hand(R result, Consumer<R> receiver) {
+    private <R> void dispatch(R result, Consumer<R> receiver) {
         loop.execute(() -> receiver.accept(result));
     }
 }

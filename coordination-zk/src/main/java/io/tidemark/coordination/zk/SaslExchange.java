@@ -11,13 +11,12 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves to a server over one connection who the client is, by DIGEST-MD5. ZooKeeper's client could do it, but takes
- * the user and its password from a login configuration of the whole JVM only. The password is not sent, and the server
- * proves that it knows it too. Owned by the loop.
+ * Authenticates one connection with DIGEST-MD5. ZooKeeper's own SASL client is avoided because it reads credentials
+ * only from the JVM-wide login configuration. Confined to the loop.
  */
 final class SaslExchange {
     private static final String MECHANISM = "DIGEST-MD5";
-    /** What ZooKeeper's servers call themselves. */
+    /** The digest URI that ZooKeeper servers expect. */
     private static final String SERVICE = "zookeeper/zk-sasl-md5";
 
     private static final int NONCE_BYTES = 16;
@@ -29,14 +28,7 @@ final class SaslExchange {
     private final String servers;
     private final Consumer<@Nullable CoordinationException> onEnd;
 
-    /**
-     * Prepares an exchange.
-     *
-     * @param credentials who the client is
-     * @param client the connection, which is new
-     * @param servers named in failures
-     * @param onEnd is told null when the server is convinced, or why it is not; nothing if the connection breaks
-     */
+    /** {@code onEnd} receives null on success, or the failure. It is not called if the connection is lost. */
     SaslExchange(
             Credentials credentials,
             RevisionClient client,
@@ -48,56 +40,55 @@ final class SaslExchange {
         this.onEnd = onEnd;
     }
 
-    /** Begins. */
     void start() {
         byte[] nonce = new byte[NONCE_BYTES];
         RANDOM.nextBytes(nonce);
-        DigestMd5 begun =
+        DigestMd5 digest =
                 new DigestMd5(credentials.user(), SERVICE, HexFormat.of().formatHex(nonce));
-        client.sasl(NOTHING, reply -> onReply(reply, challenge -> answer(begun, challenge)));
+        client.sasl(NOTHING, reply -> onReply(reply, challenge -> respond(digest, challenge)));
     }
 
-    private void answer(DigestMd5 begun, byte[] challenge) {
+    private void respond(DigestMd5 digest, byte[] challenge) {
         Optional<byte[]> response;
         try {
-            response = begun.respond(challenge, credentials.password().reveal());
+            response = digest.respond(challenge, credentials.password().reveal());
         } catch (CoordinationException unreadable) {
-            // A password that cannot be had is told as such.
+            // Report an unreadable password as such, not as denied access.
             onEnd.accept(unreadable);
             return;
         }
         if (response.isEmpty()) {
-            deny("the server does not speak " + MECHANISM);
+            deny("the server does not support " + MECHANISM);
         } else {
-            client.sasl(response.get(), reply -> onReply(reply, proof -> conclude(begun, proof)));
+            client.sasl(response.get(), reply -> onReply(reply, proof -> conclude(digest, proof)));
         }
     }
 
-    private void conclude(DigestMd5 begun, byte[] proof) {
-        if (begun.isProof(proof)) {
+    private void conclude(DigestMd5 digest, byte[] proof) {
+        if (digest.isProof(proof)) {
             onEnd.accept(null);
         } else {
-            deny("the server does not prove that it knows the user");
+            deny("the server failed mutual authentication");
         }
     }
 
     private void onReply(Reply<byte[]> reply, Consumer<byte[]> next) {
         if (reply.code() == Code.CONNECTIONLOSS || reply.code() == Code.SESSIONEXPIRED) {
-            // The next connection begins anew.
+            // The next connection starts a new exchange.
             return;
         }
         byte[] token = reply.value();
         if (!reply.isOk()) {
             deny("code=" + reply.code());
         } else if (token == null) {
-            deny("the server does not speak " + MECHANISM);
+            deny("the server does not support " + MECHANISM);
         } else {
             next.accept(token);
         }
     }
 
     private void deny(String reason) {
-        onEnd.accept(new AccessDeniedException("ZooKeeper refused the SASL credentials: user=" + credentials.user()
+        onEnd.accept(new AccessDeniedException("ZooKeeper rejected the SASL credentials: user=" + credentials.user()
                 + ", reason="
                 + reason + ", servers=" + servers + "; check user and password, and that the servers offer " + MECHANISM
                 + " (fips-mode=false)"));

@@ -5,50 +5,49 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Session;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a session: connects, sends a first heartbeat, and begins the session when it is answered, since only then the
- * time of a renewal is known. Passes on to the session what happens to its connection later. Owned by the loop.
+ * Opens a session, then forwards connection events to it. The session starts only when a first heartbeat is confirmed,
+ * because its deadline needs a known renewal time. Confined to the loop.
  */
-final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
-    private final ZkSession.Owner owner;
+final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiter {
+    private final ZkContext context;
+    private final LongConsumer onCommit;
     private final ZkCall<Session> call;
     private final ZkHandle handle;
-    private final Consumer<SessionOpening> onGone;
+    private final Consumer<SessionOpening> onReleased;
     private @Nullable ZkSession session;
     private boolean over;
 
-    /**
-     * Prepares to open.
-     *
-     * @param owner the client
-     * @param call the call
-     * @param ttl the time to live to ask for
-     * @param onGone is told when the session has ended, or will not be
-     */
-    SessionOpening(ZkSession.Owner owner, ZkCall<Session> call, Duration ttl, Consumer<SessionOpening> onGone) {
-        this.owner = owner;
+    SessionOpening(
+            ZkContext context,
+            LongConsumer onCommit,
+            ZkCall<Session> call,
+            Duration ttl,
+            Consumer<SessionOpening> onReleased) {
+        this.context = context;
+        this.onCommit = onCommit;
         this.call = call;
-        this.onGone = onGone;
-        this.handle = new ZkHandle(owner.context(), Math.toIntExact(ttl.toMillis()), this);
+        this.onReleased = onReleased;
+        this.handle = new ZkHandle(context, Math.toIntExact(ttl.toMillis()), this);
     }
 
-    /** Begins to connect. */
     void start() {
         handle.connect();
         handle.whenUp(this);
     }
 
     @Override
-    public boolean isOver() {
+    public boolean isDone() {
         return over;
     }
 
     @Override
-    public void go(RevisionClient client) {
-        long sentNs = owner.context().config().nanoClock().getAsLong();
-        client.agree(reply -> {
+    public void run(RevisionClient client) {
+        long sentNs = context.config().nanoClock().getAsLong();
+        client.confirmQuorum(reply -> {
             if (over) {
                 return;
             }
@@ -57,15 +56,14 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
             } else if (reply.isReplied()) {
                 call.failRejected(reply.code());
             } else {
-                handle.unanswered(client);
+                handle.onNoReply(client);
                 handle.whenUp(this);
             }
         });
     }
 
     private void begin(RevisionClient client, long sentNs) {
-        Duration ttl = Duration.ofMillis(client.getSessionTimeout());
-        ZkSession opened = new ZkSession(client.getSessionId(), ttl, sentNs, owner, handle, () -> onGone.accept(this));
+        ZkSession opened = new ZkSession(client, sentNs, context, handle, onCommit, () -> onReleased.accept(this));
         over = true;
         session = opened;
         opened.start();
@@ -74,15 +72,14 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
         }
     }
 
-    /** The call has ended; if it was without a session, gives up. */
+    /** Closes the connection if the call ended without a session. */
     void callEnded() {
         if (!over) {
             over = true;
-            handle.close(failure -> onGone.accept(this));
+            handle.close(failure -> onReleased.accept(this));
         }
     }
 
-    /** Closes the session, or gives up to open it. */
     void close() {
         ZkSession opened = session;
         if (opened != null) {
@@ -92,7 +89,7 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
         }
     }
 
-    /** Ends the session as the client has broken. */
+    /** Expires the session after an internal error in the client. */
     void fence() {
         ZkSession opened = session;
         if (opened != null) {
@@ -101,7 +98,7 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
     }
 
     @Override
-    public void refuse(CoordinationException cause) {
+    public void reject(CoordinationException cause) {
         call.fail(cause);
     }
 
@@ -127,8 +124,8 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiting {
         if (opened != null) {
             opened.expired();
         } else {
-            call.fail(new ConnectionLostException("ZooKeeper ended a session while it was opened: servers="
-                    + owner.context().address().servers() + "; try again"));
+            call.fail(new ConnectionLostException("ZooKeeper expired a session while it was being opened: servers="
+                    + context.address().servers() + "; try again"));
         }
     }
 }

@@ -17,14 +17,13 @@ import org.apache.zookeeper.client.ConnectStringParser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out why no encrypted connection comes about: ZooKeeper's client tries for ever, and does not tell whether a
- * certificate was refused or nobody is there. Makes one connection of its own to each server, and sends nothing over
- * it. Used by one thread; {@link #cancel} may be called by any.
+ * Diagnoses a failing TLS connection by performing a handshake with each server. ZooKeeper's client retries forever and
+ * does not distinguish a rejected certificate from an unreachable server. Only {@link #cancel} is thread-safe.
  */
 final class TlsProbe {
     private static final int CAUSES_MAX = 16;
-    /** A server tells after the handshake of the client that it does not like its certificate. */
-    private static final int VERDICT_MS = 1_000;
+    /** The wait for a rejection of the client certificate, which arrives after the client's handshake completes. */
+    private static final int ALERT_TIMEOUT_MS = 1_000;
 
     private final SSLContext context;
     private final String servers;
@@ -32,42 +31,30 @@ final class TlsProbe {
     private volatile boolean cancelled;
     private volatile @Nullable Socket open;
 
-    /** What one server made of the connection. */
-    private enum Verdict {
+    private enum Outcome {
         ACCEPTED,
-        REFUSED,
+        REJECTED,
         UNKNOWN
     }
 
-    /**
-     * Prepares a probe.
-     *
-     * @param context encrypts as the client does
-     * @param servers {@code host:port} pairs, separated by commas
-     * @param timeout how long to wait for each step with each server
-     */
     TlsProbe(SSLContext context, String servers, Duration timeout) {
         this.context = context;
         this.servers = servers;
         this.timeoutMs = Math.toIntExact(timeout.toMillis());
     }
 
-    /**
-     * Tries all servers. Blocks.
-     *
-     * @return what the first server that refused said, if none accepted; empty if one did, or nothing is known
-     */
+    /** Probes all servers, blocking. Returns the first rejection, or empty if a server accepted or none rejected. */
     Optional<String> rejection() {
         List<String> rejections = new ArrayList<>();
         for (InetSocketAddress server : new ConnectStringParser(servers).getServerAddresses()) {
-            if (cancelled || verdict(server, rejections) == Verdict.ACCEPTED) {
+            if (cancelled || probe(server, rejections) == Outcome.ACCEPTED) {
                 return Optional.empty();
             }
         }
         return cancelled ? Optional.empty() : rejections.stream().findFirst();
     }
 
-    private Verdict verdict(InetSocketAddress server, List<String> rejections) {
+    private Outcome probe(InetSocketAddress server, List<String> rejections) {
         try (Socket plain = new Socket()) {
             open = plain;
             plain.connect(new InetSocketAddress(server.getHostString(), server.getPort()), timeoutMs);
@@ -75,37 +62,37 @@ final class TlsProbe {
             return handshake(plain, server);
         } catch (IOException failed) {
             if (!isRejection(failed)) {
-                return Verdict.UNKNOWN;
+                return Outcome.UNKNOWN;
             }
             rejections.add("server=" + server.getHostString() + ":" + server.getPort() + ", reason=" + failed);
-            return Verdict.REFUSED;
+            return Outcome.REJECTED;
         } finally {
             open = null;
         }
     }
 
-    private Verdict handshake(Socket plain, InetSocketAddress server) throws IOException {
+    private Outcome handshake(Socket plain, InetSocketAddress server) throws IOException {
         try (SSLSocket socket = (SSLSocket)
                 context.getSocketFactory().createSocket(plain, server.getHostString(), server.getPort(), true)) {
             SSLParameters parameters = socket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             socket.setSSLParameters(parameters);
             socket.startHandshake();
-            return verdictAfterHandshake(socket);
+            return awaitAlert(socket);
         }
     }
 
-    private Verdict verdictAfterHandshake(SSLSocket socket) throws IOException {
-        socket.setSoTimeout(Math.min(timeoutMs, VERDICT_MS));
+    private Outcome awaitAlert(SSLSocket socket) throws IOException {
+        socket.setSoTimeout(Math.min(timeoutMs, ALERT_TIMEOUT_MS));
         try {
-            return socket.getInputStream().read() < 0 ? Verdict.UNKNOWN : Verdict.ACCEPTED;
+            return socket.getInputStream().read() < 0 ? Outcome.UNKNOWN : Outcome.ACCEPTED;
         } catch (SocketTimeoutException silent) {
-            // It waits for a request, which does not come.
-            return Verdict.ACCEPTED;
+            // The server is waiting for a request.
+            return Outcome.ACCEPTED;
         }
     }
 
-    /** An alert or a certificate that is not good is a verdict; a connection that breaks is none. */
+    /** A TLS alert or bad certificate is a rejection; a lost connection is not. */
     private static boolean isRejection(IOException failed) {
         Throwable cause = failed;
         for (int i = 0; i < CAUSES_MAX && cause != null; i++) {
@@ -119,7 +106,6 @@ final class TlsProbe {
         return false;
     }
 
-    /** Ends a probe that is not wanted any more; it will report nothing. */
     void cancel() {
         cancelled = true;
         Socket socket = open;
@@ -132,7 +118,7 @@ final class TlsProbe {
         try {
             socket.close();
         } catch (IOException ended) {
-            // Nothing is expected of this connection any more.
+            // The probe is cancelled, so the failure does not matter.
             return;
         }
     }

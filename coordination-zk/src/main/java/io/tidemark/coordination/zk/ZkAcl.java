@@ -7,22 +7,16 @@ import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
 
 /**
- * Who may do what with our nodes: anyone, or the user of the client alone if it has one. Beside access, these lists
- * keep entries and directories apart on the server, with no race: nothing can be created below an entry, and a
- * directory can be given no data. Immutable.
+ * The ACLs of new nodes: restricted to the client's user if it has one, otherwise open. They also make the server
+ * enforce, without races, that entries have no children and directories have no data. Immutable.
  */
 final class ZkAcl {
-    /** Those above the chroot may serve others as well, so they are never kept for one user. */
+    /** Ancestors of the chroot may be shared with other applications, so they are never restricted. */
     private static final List<ACL> ABOVE = directory(Ids.ANYONE_ID_UNSAFE);
 
     private final List<ACL> entry;
     private final List<ACL> directory;
 
-    /**
-     * Makes the lists.
-     *
-     * @param hasUser whether the client tells ZooKeeper who it is; the nodes belong to that user then
-     */
     ZkAcl(boolean hasUser) {
         Id owner = hasUser ? Ids.AUTH_IDS : Ids.ANYONE_ID_UNSAFE;
         this.entry = List.of(new ACL(Perms.READ | Perms.WRITE | Perms.ADMIN, owner));
@@ -33,17 +27,14 @@ final class ZkAcl {
         return List.of(new ACL(Perms.READ | Perms.CREATE | Perms.DELETE | Perms.ADMIN, owner));
     }
 
-    /** {@return the list for nodes that hold an entry: no children} */
     List<ACL> entry() {
         return entry;
     }
 
-    /** {@return the list for the chroot and the directories below it: no data} */
     List<ACL> directory() {
         return directory;
     }
 
-    /** {@return the list for directories above the chroot} */
     List<ACL> above() {
         return ABOVE;
     }

@@ -6,11 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where an ensemble is, and below which node of it the keys live. Immutable.
+ * A parsed {@code zk://} URI.
  *
- * @param servers {@code host:port} pairs, separated by commas, as ZooKeeper's client takes them
- * @param serverCount their number
- * @param chroot the node above all keys, such as {@code /tidemark}; empty for the top
+ * @param servers comma-separated {@code host:port} pairs
+ * @param chroot the parent node of all keys, such as {@code /tidemark}; empty for the root
  */
 record ZkAddress(String servers, int serverCount, String chroot) {
     private static final int DEFAULT_PORT = 2181;
@@ -18,13 +17,7 @@ record ZkAddress(String servers, int serverCount, String chroot) {
     private static final int CHROOT_LENGTH_MAX = 256;
     private static final int SERVERS_MAX = 64;
 
-    /**
-     * Reads an address such as {@code zk://h1:2181,h2:2181/chroot}. The port may be left out.
-     *
-     * @param uri the address
-     * @return its parts
-     * @throws IllegalArgumentException if the URI is not understood; user-info is refused and never repeated
-     */
+    /** Parses {@code zk://h1:2181,h2:2181/chroot}; ports are optional. User info is rejected and never echoed. */
     static ZkAddress parse(URI uri) {
         String authority = uri.getRawAuthority();
         if (authority == null || authority.isEmpty()) {
@@ -32,12 +25,12 @@ record ZkAddress(String servers, int serverCount, String chroot) {
                     "ZooKeeper address names no server; use zk://host:2181,host:2181/chroot");
         }
         if (authority.indexOf('@') >= 0) {
-            throw new IllegalArgumentException("ZooKeeper address holds credentials, which do not belong into a URI;"
-                    + " remove what stands before the '@'");
+            throw new IllegalArgumentException(
+                    "ZooKeeper address must not contain credentials; remove the part before the '@'");
         }
         if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
-            throw new IllegalArgumentException("ZooKeeper address has a query or fragment, which it does not know: uri="
-                    + uri + "; use zk://host:2181,host:2181/chroot");
+            throw new IllegalArgumentException("ZooKeeper address must not have a query or fragment: uri=" + uri
+                    + "; use zk://host:2181,host:2181/chroot");
         }
         List<String> servers = new ArrayList<>();
         for (String server : authority.split(",", -1)) {

@@ -10,9 +10,8 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of ZooKeeper's client. Those about encryption are ours alone: properties of the host's JVM do not count,
- * as it may talk to other ensembles as well. Passwords are not kept here but asked for when the client needs them.
- * Immutable after its making; read by the threads of the client.
+ * ZooKeeper client settings. TLS system properties are ignored, because the host JVM may use other ensembles. Passwords
+ * are read on demand. Effectively immutable; read by the client's threads.
  */
 final class ZkClientSettings extends ZKClientConfig {
     private static final String TLS_PREFIX = "zookeeper.ssl.";
@@ -23,15 +22,10 @@ final class ZkClientSettings extends ZKClientConfig {
     private final Map<String, String> own = new HashMap<>();
     private final Map<String, Secret> secrets = new HashMap<>();
 
-    /**
-     * Makes the settings.
-     *
-     * @param tls how connections are encrypted; empty for plain ones
-     */
     ZkClientSettings(Optional<TlsConfig> tls) {
-        // SASL is done by ourselves, since ZooKeeper's client takes its user from a file of the whole JVM.
+        // SaslExchange replaces the built-in SASL client, which needs a JVM-wide login file.
         own.put(ENABLE_CLIENT_SASL_KEY, "false");
-        // Watches are set anew by ourselves, once the server knows the user.
+        // ZkWatch registers its watch again after authentication.
         own.put(DISABLE_AUTO_WATCH_RESET, "true");
         own.put(JUTE_MAXBUFFER, Integer.toString(ZkContext.REPLY_BYTES_MAX));
         own.put(SECURE_CLIENT, Boolean.toString(tls.isPresent()));
@@ -42,7 +36,7 @@ final class ZkClientSettings extends ZKClientConfig {
     private void addTls(TlsConfig tls) {
         own.put(TLS_PREFIX + "enabledProtocols", "TLSv1.3,TLSv1.2");
         own.put(TLS_PREFIX + "hostnameVerification", "true");
-        // In this mode host names are compared by the JDK, which takes all forms of them.
+        // In this mode the JDK verifies host names, and it supports all their forms.
         own.put(FIPS_MODE, "true");
         tls.trust().ifPresent(store -> addStore("trustStore.", store));
         tls.key().ifPresent(store -> addStore("keyStore.", store));
@@ -56,7 +50,7 @@ final class ZkClientSettings extends ZKClientConfig {
 
     @Override
     public @Nullable String getProperty(String key) {
-        // The constructor of the superclass asks before there is anything here.
+        // The superclass constructor calls this before the fields are initialized.
         Map<String, String> known = own;
         if (known == null) {
             return super.getProperty(key);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A client of ZooKeeper. Any thread; what it does is done on its loop. */
+/** The ZooKeeper implementation of {@link Coordination}. Thread-safe; all work runs on its loop. */
 final class ZkCoordination implements Coordination {
     private static final Logger LOG = LoggerFactory.getLogger(ZkCoordination.class);
 
@@ -39,37 +39,30 @@ final class ZkCoordination implements Coordination {
     private final SharedConnection shared;
     private final ZkReads reads;
     private final ZkTransactions transactions;
-    private final ZkSession.Owner sessionOwner;
     /** Sessions that are open or being opened; owned by the loop. */
     private final Set<SessionOpening> sessions = new HashSet<>();
 
     private final Set<WatchFeed> feeds = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /**
-     * Makes a client; it connects with the first call.
-     *
-     * @param address where the ensemble is
-     * @param config how to use it
-     */
     ZkCoordination(ZkAddress address, CoordinationConfig config) {
         this.context = new ZkContext(address, config, this::onFault);
         this.watches = new ZkWatches(context);
         this.shared = new SharedConnection(context, watches);
         this.reads = new ZkReads(context, shared);
         this.transactions = new ZkTransactions(context, shared);
-        this.sessionOwner = new ZkSession.Owner(context, shared::raiseFloor);
     }
 
     @Override
     public CompletionStage<Session> openSession(Duration ttl) {
-        Duration wish = limits().clampTtl(ttl);
+        Duration requestedTtl = limits().clampTtl(ttl);
         AtomicReference<@Nullable SessionOpening> begun = new AtomicReference<>();
         Runnable onEnd = () -> context.loop().execute(() -> endOpening(begun.get()));
-        ZkCall<Session> call = context.calls().begin("open session ttl=" + wish, onEnd);
+        ZkCall<Session> call = ZkCall.start(context.calls(), "open session ttl=" + requestedTtl, onEnd);
         context.loop().execute(() -> {
-            if (!call.isOver()) {
-                SessionOpening opening = new SessionOpening(sessionOwner, call, wish, sessions::remove);
+            if (!call.isDone()) {
+                SessionOpening opening =
+                        new SessionOpening(context, shared::raiseFloor, call, requestedTtl, sessions::remove);
                 begun.set(opening);
                 sessions.add(opening);
                 opening.start();
@@ -87,7 +80,7 @@ final class ZkCoordination implements Coordination {
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
         limits().check(key);
-        ZkCall<Optional<Entry>> call = context.calls().begin("get key=" + key);
+        ZkCall<Optional<Entry>> call = ZkCall.start(context.calls(), "get key=" + key);
         context.loop().execute(() -> reads.get(call, key, mode));
         return call.stage();
     }
@@ -95,7 +88,7 @@ final class ZkCoordination implements Coordination {
     @Override
     public CompletionStage<Listing> list(Key dir, ReadMode mode) {
         limits().check(dir);
-        ZkCall<Listing> call = context.calls().begin("list dir=" + dir);
+        ZkCall<Listing> call = ZkCall.start(context.calls(), "list dir=" + dir);
         context.loop().execute(() -> reads.list(call, dir, mode));
         return call.stage();
     }
@@ -104,29 +97,30 @@ final class ZkCoordination implements Coordination {
     public CompletionStage<TxnResult> commit(Txn txn) {
         limits().check(txn);
         ZkTransactions.Route route = route(txn);
-        ZkCall<TxnResult> call = context.calls().begin(txn);
+        ZkCall<TxnResult> call = ZkCall.start(context.calls(), txn);
         context.loop().execute(() -> {
-            if (!call.isOver()) {
+            if (!call.isDone()) {
                 transactions.commit(call, txn, route);
             }
         });
         return call.stage();
     }
 
-    /** Ephemeral nodes can only be made on the connection of their owner. */
+    /** An ephemeral node can be created only on its owner's connection. */
     private ZkTransactions.Route route(Txn txn) {
         ZkSession owner = null;
         for (TxnOp op : txn.ops()) {
             if (op.kind() != TxnOp.Kind.CREATE_EPHEMERAL) {
                 continue;
             }
-            if (!(op.session() instanceof ZkSession session) || !session.isOf(context)) {
+            if (!(op.session() instanceof ZkSession session) || !session.belongsTo(context.calls())) {
                 throw new IllegalArgumentException("ephemeral key names a session of another client: key=" + op.key()
                         + ", session=" + op.session());
             }
             if (owner != null && owner != session) {
-                throw new IllegalArgumentException("ZooKeeper takes the ephemeral keys of one session in a transaction:"
-                        + " first=" + owner + ", second=" + session + "; split it");
+                throw new IllegalArgumentException(
+                        "a ZooKeeper transaction can create ephemeral keys for only one session:" + " first=" + owner
+                                + ", second=" + session + "; split it");
             }
             owner = session;
         }
@@ -143,7 +137,7 @@ final class ZkCoordination implements Coordination {
         } else {
             context.loop().execute(() -> {
                 watches.add(feed);
-                shared.demand();
+                shared.ensureConnecting();
             });
         }
         return feed;
@@ -173,11 +167,11 @@ final class ZkCoordination implements Coordination {
         for (WatchFeed feed : feeds) {
             feed.close();
         }
-        context.calls().close();
+        context.calls().close(Runnable::run);
         context.loop().execute(this::closeOnLoop);
         if (!context.awaitHandlesClosed(timeout)) {
             LOG.warn(
-                    "ZooKeeper's client did not end in time: servers={}, waited={}",
+                    "Timed out stopping the ZooKeeper client: servers={}, waited={}",
                     context.address().servers(),
                     timeout);
         }
@@ -192,17 +186,17 @@ final class ZkCoordination implements Coordination {
         shared.close();
     }
 
-    /** A task of the loop threw: what it left behind cannot be trusted, so this client ends here and now. */
+    /** Closes the client after a loop task throws, because its state can no longer be trusted. */
     private void onFault(Throwable fault) {
         if (closed.get()) {
             LOG.warn(
-                    "coordination client failed while it was closed: servers={}",
+                    "Coordination client failed while closing: servers={}",
                     context.address().servers(),
                     fault);
             return;
         }
         LOG.error(
-                "coordination client has a broken invariant and ends; open a new one: servers={}",
+                "Closing the coordination client after an internal error; open a new one: servers={}",
                 context.address().servers(),
                 fault);
         for (SessionOpening session : List.copyOf(sessions)) {

@@ -6,15 +6,15 @@ import io.tidemark.coordination.CoordinationProvider;
 import java.net.URI;
 
 /**
- * Opens {@code zk://h1:2181,h2:2181/chroot}. The chroot may be left out; it is created by the first write. Any thread.
+ * The provider for {@code zk://h1:2181,h2:2181/chroot}. The optional chroot is created by the first write. Thread-safe.
  *
- * <p>How the configuration is used: an attempt to reach one server takes the connect timeout, as far as the tick time
- * of the ensemble allows; ZooKeeper's client pauses up to two seconds between attempts. Credentials of the method
- * PASSWORD become ZooKeeper's own {@code digest} scheme, those of SASL a DIGEST-MD5 exchange; new nodes belong to that
- * user alone. TLS needs no property of the JVM; host names are always compared.
+ * <p>The connect timeout applies to each server, within the bounds set by the ensemble's tick time; ZooKeeper's client
+ * waits up to two seconds between attempts. PASSWORD credentials use the {@code digest} scheme and SASL credentials use
+ * DIGEST-MD5; new nodes are accessible only to that user. TLS needs no system properties, and host names are always
+ * verified.
  */
 public final class ZkCoordinationProvider implements CoordinationProvider {
-    /** Makes the provider; it has no state. */
+    /** Creates the provider; called by {@link java.util.ServiceLoader}. */
     public ZkCoordinationProvider() {}
 
     @Override
@@ -25,9 +25,10 @@ public final class ZkCoordinationProvider implements CoordinationProvider {
     @Override
     public Coordination open(URI uri, CoordinationConfig config) {
         if (config.tls().isPresent() && !config.tls().get().verifyHostname()) {
-            // Netty compares it whatever ZooKeeper's client says, so this could not be kept.
-            throw new IllegalArgumentException("ZooKeeper's client always compares the host name in a server's"
-                    + " certificate; dial the servers by names that are in their certificates");
+            // Netty verifies the host name regardless of the ZooKeeper setting.
+            throw new IllegalArgumentException(
+                    "ZooKeeper's client always verifies the host name; connect using names that appear in"
+                            + " the servers' certificates");
         }
         return new ZkCoordination(ZkAddress.parse(uri), config);
     }

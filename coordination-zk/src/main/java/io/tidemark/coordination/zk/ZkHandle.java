@@ -19,93 +19,67 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection, which is one ZooKeeper session. What cannot be sent waits here, outside of ZooKeeper's client, so
- * that it is known for sure that it was not sent. Owned by the loop.
- *
+ * The connection of one ZooKeeper session. While it is down, operations wait here rather than in ZooKeeper's client, so
+ * they are known to be unsent. Confined to the loop.
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>when</th></tr>
  * <tr><td>DOWN</td><td>UP</td><td>connected, in the same ZooKeeper session</td></tr>
- * <tr><td>UP</td><td>DOWN</td><td>connection lost, or a request went unanswered</td></tr>
+ * <tr><td>UP</td><td>DOWN</td><td>the connection was lost or a request got no reply</td></tr>
  * <tr><td>DOWN, UP</td><td>EXPIRED</td><td>ZooKeeper or its client ended the session</td></tr>
- * <tr><td>DOWN, UP</td><td>REFUSED</td><td>the credentials were refused</td></tr>
- * <tr><td>any</td><td>CLOSED</td><td>closed by us</td></tr>
+ * <tr><td>DOWN, UP</td><td>REJECTED</td><td>the credentials were rejected</td></tr>
+ * <tr><td>any</td><td>CLOSED</td><td>closed locally</td></tr>
  * </table>
  */
 final class ZkHandle {
     private static final int WAITING_MAX = 10_000;
-    /** How often in a row a connection may break while the client proves who it is. */
+    /** Consecutive disconnects during authentication that count as a rejection. */
     private static final int BROKEN_EXCHANGES_MAX = 3;
-    /** A first connection takes less, so that it is not probed. */
+    /** Longer than a normal connect, which therefore causes no probe. */
     private static final Duration PROBE_DELAY = Duration.ofMillis(500);
 
     private static final Duration PROBE_PAUSE = Duration.ofSeconds(5);
 
-    /** Where a connection stands. */
     private enum Link {
         DOWN,
         UP,
         EXPIRED,
-        REFUSED,
+        REJECTED,
         CLOSED
     }
 
-    /** Is told what happens to a connection, on the loop. */
+    /** Receives connection events, on the loop. */
     interface Listener {
-        /**
-         * Connected, for the first time or again.
-         *
-         * @param client takes requests
-         */
         void onUp(RevisionClient client);
 
-        /** The connection is lost; the client tries again by itself. */
+        /** The connection was lost; the client reconnects automatically. */
         void onDown();
 
-        /** The ZooKeeper session is over; this connection will never be up again. */
+        /** The ZooKeeper session expired. Final. */
         void onExpired();
 
-        /**
-         * The servers refused the client, or it cannot be made; this connection will never be up again.
-         *
-         * @param cause why
-         */
+        /** The servers rejected the client, or it could not be created. Final. */
         default void onRejected(CoordinationException cause) {}
 
-        /**
-         * A watched node changed.
-         *
-         * @param event what happened where
-         */
         default void onWatched(WatchedEvent event) {
             throw new IllegalStateException("no watch was set on this connection: event=" + event);
         }
     }
 
-    /** Waits for a connection. */
-    interface Waiting {
-        /** {@return whether it is not wanted any more} */
-        boolean isOver();
+    /** An operation that waits for the connection. */
+    interface Waiter {
+        boolean isDone();
 
-        /**
-         * Goes on.
-         *
-         * @param client takes requests, at once
-         */
-        void go(RevisionClient client);
+        void run(RevisionClient client);
 
-        /**
-         * Cannot go on; nothing was sent.
-         *
-         * @param cause why
-         */
-        void refuse(CoordinationException cause);
+        /** Fails the operation, which was not sent. */
+        void reject(CoordinationException cause);
     }
 
     private final ZkContext context;
     private final int timeoutMs;
     private final Listener listener;
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
+    private final Queue<Waiter> waiting = new ArrayDeque<>();
     private @Nullable RevisionClient client;
     private Link link = Link.DOWN;
     private @Nullable CoordinationException rejection;
@@ -116,20 +90,12 @@ final class ZkHandle {
     private ClientLoop.@Nullable Timer probeTimer;
     private long endRevision;
 
-    /**
-     * Prepares a connection.
-     *
-     * @param context what the parts of a client share
-     * @param timeoutMs the ZooKeeper session timeout to ask for
-     * @param listener is told what happens
-     */
     ZkHandle(ZkContext context, int timeoutMs, Listener listener) {
         this.context = context;
         this.timeoutMs = timeoutMs;
         this.listener = listener;
     }
 
-    /** Begins to connect. The threads of ZooKeeper's client are named after the loop's, which makes it. */
     void connect() {
         ZkSecurity security = context.security();
         try {
@@ -143,13 +109,13 @@ final class ZkHandle {
                     context.loop());
             client = made;
             context.handleOpened();
-            security.introduce(made, digest);
+            security.addAuthInfo(made, digest);
             probeIfStillDown(PROBE_DELAY);
         } catch (CoordinationException unusable) {
             rejected(unusable);
         } catch (IOException | IllegalArgumentException failed) {
             rejected(new ConnectionLostException(
-                    "ZooKeeper's client cannot be made: servers="
+                    "cannot create the ZooKeeper client: servers="
                             + context.address().servers(),
                     failed));
         }
@@ -168,10 +134,10 @@ final class ZkHandle {
             case Disconnected -> disconnected();
             case Expired, Closed -> expired();
             case AuthFailed ->
-                rejected(new AccessDeniedException("ZooKeeper refused the credentials: servers="
+                rejected(new AccessDeniedException("ZooKeeper rejected the credentials: servers="
                         + context.address().servers() + "; check user, password and keys"));
             default -> {
-                // Read-only servers are not asked for, and SASL is done below.
+                // Read-only mode and the built-in SASL client are disabled.
             }
         }
     }
@@ -211,16 +177,16 @@ final class ZkHandle {
         if (broken) {
             brokenExchanges++;
             if (brokenExchanges >= BROKEN_EXCHANGES_MAX) {
-                rejected(new AccessDeniedException("ZooKeeper breaks the connection whenever the client proves who it"
-                        + " is: servers=" + context.address().servers() + ", attempts=" + brokenExchanges
-                        + "; check that the servers offer SASL with DIGEST-MD5"));
+                rejected(new AccessDeniedException(
+                        "ZooKeeper repeatedly closed the connection during authentication: servers="
+                                + context.address().servers() + ", attempts=" + brokenExchanges
+                                + "; check that the servers offer SASL with DIGEST-MD5"));
                 return;
             }
         }
         probeIfStillDown(PROBE_DELAY);
     }
 
-    /** Looks after a pause why there is no encrypted connection, as ZooKeeper's client does not tell. */
     private void probeIfStillDown(Duration delay) {
         if (material != null && probeTimer == null && link == Link.DOWN) {
             probeTimer = context.loop().schedule(delay, this::startProbe);
@@ -237,12 +203,12 @@ final class ZkHandle {
                 used.context(), context.address().servers(), context.config().connectTimeout());
         probe = next;
         context.runBlocking("tls-probe", () -> {
-            Optional<String> verdict = next.rejection();
-            context.loop().execute(() -> probed(next, verdict));
+            Optional<String> tlsRejection = next.rejection();
+            context.loop().execute(() -> probed(next, tlsRejection));
         });
     }
 
-    private void probed(TlsProbe ended, Optional<String> verdict) {
+    private void probed(TlsProbe ended, Optional<String> tlsRejection) {
         if (ended != probe) {
             return;
         }
@@ -250,9 +216,9 @@ final class ZkHandle {
         if (link != Link.DOWN) {
             return;
         }
-        if (verdict.isPresent()) {
-            rejected(new AccessDeniedException("ZooKeeper and this client do not accept each other's certificates: "
-                    + verdict.get() + ", servers=" + context.address().servers()
+        if (tlsRejection.isPresent()) {
+            rejected(new AccessDeniedException("TLS handshake with ZooKeeper failed on the certificates: "
+                    + tlsRejection.get() + ", servers=" + context.address().servers()
                     + "; check the trust store, the host name in the server's certificate, and the client's own"
                     + " certificate"));
         } else {
@@ -282,9 +248,9 @@ final class ZkHandle {
         endProbe();
         listener.onUp(connected);
         for (int i = waiting.size(); i > 0 && link == Link.UP; i--) {
-            Waiting next = waiting.remove();
-            if (!next.isOver()) {
-                next.go(connected);
+            Waiter next = waiting.remove();
+            if (!next.isDone()) {
+                next.run(connected);
             }
         }
     }
@@ -306,7 +272,7 @@ final class ZkHandle {
 
     private void rejected(CoordinationException cause) {
         down();
-        link = Link.REFUSED;
+        link = Link.REJECTED;
         rejection = cause;
         exchange = null;
         endThreads();
@@ -315,22 +281,15 @@ final class ZkHandle {
     }
 
     /**
-     * A request came back without a server's answer. The client's own event may come later, and until then whatever is
-     * sent would only fail in the same way.
-     *
-     * @param asked the client that was asked; one that is no longer ours says nothing about the connection
+     * Marks the connection as down after a request got no reply, since the disconnect event may arrive later. Ignores a
+     * client that has been replaced.
      */
-    void unanswered(RevisionClient asked) {
-        if (asked == client) {
+    void onNoReply(RevisionClient source) {
+        if (source == client) {
             down();
         }
     }
 
-    /**
-     * Runs something with the connection if it is up.
-     *
-     * @param now is given the client
-     */
     void ifUp(Consumer<RevisionClient> now) {
         RevisionClient connected = client;
         if (link == Link.UP && connected != null) {
@@ -338,68 +297,53 @@ final class ZkHandle {
         }
     }
 
-    /**
-     * Runs something with the connection: at once if it is up, else when it is.
-     *
-     * @param next what waits
-     */
-    void whenUp(Waiting next) {
+    void whenUp(Waiter next) {
         RevisionClient connected = client;
         CoordinationException rejected = rejection;
         if (link == Link.UP && connected != null) {
-            next.go(connected);
+            next.run(connected);
         } else if (rejected != null) {
-            next.refuse(rejected);
+            next.reject(rejected);
         } else if (link == Link.CLOSED) {
-            next.refuse(context.calls().closedException("wait for ZooKeeper"));
+            next.reject(context.calls().closedException("wait for ZooKeeper"));
         } else {
             await(next);
         }
     }
 
-    private void await(Waiting next) {
+    private void await(Waiter next) {
         if (waiting.size() >= WAITING_MAX) {
-            waiting.removeIf(Waiting::isOver);
+            waiting.removeIf(Waiter::isDone);
         }
         if (waiting.size() < WAITING_MAX) {
             waiting.add(next);
         } else {
-            next.refuse(new ConnectionLostException("too many calls wait for ZooKeeper: waiting=" + waiting.size()
-                    + ", max=" + WAITING_MAX + ", servers="
-                    + context.address().servers()));
+            next.reject(
+                    new ConnectionLostException("too many calls are waiting for ZooKeeper: waiting=" + waiting.size()
+                            + ", max=" + WAITING_MAX + ", servers="
+                            + context.address().servers()));
         }
     }
 
-    /**
-     * Hands over what waits to the connection that takes this one's place.
-     *
-     * @param other the new connection
-     */
     void moveWaitingTo(ZkHandle other) {
-        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            if (!next.isOver()) {
+        for (Waiter next = waiting.poll(); next != null; next = waiting.poll()) {
+            if (!next.isDone()) {
                 other.whenUp(next);
             }
         }
     }
 
-    /**
-     * Refuses all that waits.
-     *
-     * @param cause why
-     */
     void rejectAll(CoordinationException cause) {
-        for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            if (!next.isOver()) {
-                next.refuse(cause);
+        for (Waiter next = waiting.poll(); next != null; next = waiting.poll()) {
+            if (!next.isDone()) {
+                next.reject(cause);
             }
         }
     }
 
     /**
-     * Ends the ZooKeeper session and the threads of the client. What waits is refused.
-     *
-     * @param confirmed is told once: null if a server confirmed the end or nothing was open, else why not
+     * Closes the session, stops the client's threads and fails waiting operations. {@code confirmed} is called once:
+     * with null if a server confirmed or nothing was open, otherwise with the failure.
      */
     void close(Consumer<@Nullable CoordinationException> confirmed) {
         Link before = link;
@@ -410,19 +354,20 @@ final class ZkHandle {
         }
         link = Link.CLOSED;
         rejectAll(context.calls().closedException("wait for ZooKeeper"));
-        if (open == null || before == Link.EXPIRED || before == Link.REFUSED) {
+        if (open == null || before == Link.EXPIRED || before == Link.REJECTED) {
             confirmed.accept(null);
         } else if (before == Link.DOWN) {
             endThreads();
-            confirmed.accept(new ConnectionLostException("ZooKeeper is out of reach, the session ends with its time to"
-                    + " live: servers=" + context.address().servers()));
+            confirmed.accept(new ConnectionLostException(
+                    "ZooKeeper is unreachable, so the session will expire after its TTL: servers="
+                            + context.address().servers()));
         } else {
             endSession(open, confirmed);
         }
     }
 
     private void endSession(RevisionClient open, Consumer<@Nullable CoordinationException> confirmed) {
-        // Half of the deadline of a call is left for the end of the threads.
+        // Reserve half of the operation timeout for stopping the threads.
         Duration timeout = context.config().operationTimeout().dividedBy(2);
         Once once = new Once(failure -> {
             endThreads();
@@ -431,20 +376,21 @@ final class ZkHandle {
         ClientLoop.Timer timer = context.loop()
                 .schedule(
                         timeout,
-                        () -> once.end(new OutcomeUnknownException("ZooKeeper did not confirm the end of a"
-                                + " session: servers=" + context.address().servers() + ", waited=" + timeout)));
+                        () -> once.end(
+                                new OutcomeUnknownException("ZooKeeper did not confirm closing the session: servers="
+                                        + context.address().servers() + ", waited=" + timeout)));
         open.endSession(reply -> {
             timer.cancel();
             endRevision = reply.revision();
             once.end(
                     reply.isReplied()
                             ? null
-                            : new OutcomeUnknownException("connection to ZooKeeper broke while a session was ended:"
+                            : new OutcomeUnknownException("connection to ZooKeeper lost while closing the session:"
                                     + " servers=" + context.address().servers()));
         });
     }
 
-    /** {@return the revision at which the ZooKeeper session was ended, 0 if that is not known} */
+    /** Returns the revision at which the session was closed, or 0 if unknown. */
     long endRevision() {
         return endRevision;
     }
@@ -458,7 +404,6 @@ final class ZkHandle {
         }
     }
 
-    /** Takes the first of several possible ends. */
     private static final class Once {
         private final Consumer<@Nullable CoordinationException> end;
         private boolean ended;

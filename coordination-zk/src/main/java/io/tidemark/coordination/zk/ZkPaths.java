@@ -4,28 +4,17 @@ import io.tidemark.coordination.Key;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Turns keys into node paths below the chroot, and back. Immutable. */
+/** Converts between keys and node paths below the chroot. Immutable. */
 final class ZkPaths {
-    /** ZooKeeper keeps its own nodes here; they are no entries. */
+    /** ZooKeeper's internal nodes, which are not entries. */
     private static final String RESERVED = "/zookeeper";
 
     private final String chroot;
 
-    /**
-     * Makes the translation.
-     *
-     * @param chroot the node above all keys; empty for the top
-     */
     ZkPaths(String chroot) {
         this.chroot = chroot;
     }
 
-    /**
-     * The node of a key.
-     *
-     * @param key the key
-     * @return its path in the ensemble
-     */
     String path(Key key) {
         if (key.isRoot()) {
             return chroot.isEmpty() ? "/" : chroot;
@@ -33,23 +22,12 @@ final class ZkPaths {
         return chroot + key.path();
     }
 
-    /**
-     * The key of a node.
-     *
-     * @param path a path below or at the chroot
-     * @return the key
-     */
     Key key(String path) {
         String rest = path.substring(chroot.length());
         return rest.isEmpty() ? Key.ROOT : Key.of(rest);
     }
 
-    /**
-     * Tells whether a node may hold an entry.
-     *
-     * @param path its path
-     * @return false for the chroot itself, nodes outside of it, and ZooKeeper's own nodes
-     */
+    /** Returns false for the chroot, nodes outside it, and ZooKeeper's internal nodes. */
     boolean mayHoldEntry(String path) {
         if (path.length() < 2 || isReserved(path)) {
             return false;
@@ -57,33 +35,15 @@ final class ZkPaths {
         return chroot.isEmpty() || (path.startsWith(chroot) && path.startsWith("/", chroot.length()));
     }
 
-    /**
-     * Tells whether a node is ZooKeeper's own.
-     *
-     * @param path its path
-     * @return true for {@code /zookeeper} and all below it
-     */
     static boolean isReserved(String path) {
         return path.equals(RESERVED) || path.startsWith(RESERVED + "/");
     }
 
-    /**
-     * The path of a child.
-     *
-     * @param parent the path of the parent
-     * @param name the name of the child
-     * @return the path
-     */
     static String child(String parent, String name) {
         return parent.length() == 1 ? "/" + name : parent + "/" + name;
     }
 
-    /**
-     * The directories above a key, from the top, those of the chroot first.
-     *
-     * @param key the key
-     * @return paths in the order in which they must be created
-     */
+    /** Returns the ancestors of a key, including the chroot, in creation order. */
     List<String> directoriesAbove(Key key) {
         List<String> paths = new ArrayList<>();
         String path = path(key);
@@ -93,22 +53,11 @@ final class ZkPaths {
         return paths;
     }
 
-    /**
-     * Tells whether a node is the chroot or lies above it. Such nodes stay when they are empty.
-     *
-     * @param path the path
-     * @return true if so
-     */
+    /** Returns whether an ancestor of a key is the chroot or above it. Such nodes are kept when empty. */
     boolean isChroot(String path) {
         return path.length() <= chroot.length();
     }
 
-    /**
-     * Tells whether a node lies above the chroot, where others may have nodes as well.
-     *
-     * @param path the path of the chroot, of a node above it or of one below it
-     * @return true if so
-     */
     boolean isAboveChroot(String path) {
         return path.length() < chroot.length();
     }

@@ -11,32 +11,19 @@ import java.util.function.Consumer;
 import org.apache.zookeeper.KeeperException.Code;
 
 /**
- * Reads, repeated on the next connection when one breaks, until the deadline of the call. Before a linearizable read
- * the ensemble agrees on a transaction that changes nothing; ZooKeeper answers the requests of a connection in order,
- * so the read shows everything that was committed before it. Owned by the loop.
+ * Executes reads, retrying after a connection loss until the call times out. A linearizable read first commits a no-op
+ * transaction; ZooKeeper serves a connection's requests in order, so the read sees all earlier commits. Confined to the
+ * loop.
  */
 final class ZkReads {
     private final ZkContext context;
     private final SharedConnection connection;
 
-    /**
-     * Prepares to read.
-     *
-     * @param context what the parts of a client share
-     * @param connection where to read
-     */
     ZkReads(ZkContext context, SharedConnection connection) {
         this.context = context;
         this.connection = connection;
     }
 
-    /**
-     * Reads one key.
-     *
-     * @param call the call
-     * @param key the key
-     * @param mode how fresh the answer must be
-     */
     void get(ZkCall<Optional<Entry>> call, Key key, ReadMode mode) {
         read(
                 call,
@@ -46,13 +33,6 @@ final class ZkReads {
                 result -> call.settle(result.entries().stream().findFirst()));
     }
 
-    /**
-     * Reads the entries directly below a directory.
-     *
-     * @param call the call
-     * @param dir the directory
-     * @param mode how fresh the answer must be
-     */
     void list(ZkCall<Listing> call, Key dir, ReadMode mode) {
         read(
                 call,
@@ -64,19 +44,19 @@ final class ZkReads {
 
     private <T> void read(
             ZkCall<T> call, ReadMode mode, NodeReader.Depth depth, Key key, Consumer<NodeReader.Result> settle) {
-        connection.whenUp(new ZkHandle.Waiting() {
+        connection.whenUp(new ZkHandle.Waiter() {
             @Override
-            public boolean isOver() {
-                return call.isOver();
+            public boolean isDone() {
+                return call.isDone();
             }
 
             @Override
-            public void refuse(CoordinationException cause) {
+            public void reject(CoordinationException cause) {
                 call.fail(cause);
             }
 
             @Override
-            public void go(RevisionClient client) {
+            public void run(RevisionClient client) {
                 NodeReader.Receiver receiver = new NodeReader.Receiver() {
                     @Override
                     public void onRead(NodeReader.Result result) {
@@ -88,7 +68,7 @@ final class ZkReads {
                         if (replied) {
                             call.failRejected(code);
                         } else {
-                            connection.unanswered(client);
+                            connection.onNoReply(client);
                             read(call, mode, depth, key, settle);
                         }
                     }
@@ -114,8 +94,8 @@ final class ZkReads {
             readNow.accept(client);
             return;
         }
-        client.agree(reply -> {
-            if (call.isOver()) {
+        client.confirmQuorum(reply -> {
+            if (call.isDone()) {
                 return;
             }
             if (reply.isFromQuorum()) {

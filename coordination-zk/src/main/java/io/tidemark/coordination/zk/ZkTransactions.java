@@ -14,9 +14,8 @@ import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.data.ACL;
 
 /**
- * Transactions as ZooKeeper's multi. Sent again only after a server has said that nothing was applied and the reason
- * could be removed: a missing parent is made, an empty directory in the place of a new entry is replaced. Owned by the
- * loop.
+ * Commits transactions as ZooKeeper multis. One is resent only after a server confirms that it was not applied and the
+ * cause is fixable: a missing parent, or an empty directory at the path of a new entry. Confined to the loop.
  */
 final class ZkTransactions {
     private static final int ATTEMPTS_MAX = 16;
@@ -24,12 +23,6 @@ final class ZkTransactions {
     private final ZkContext context;
     private final SharedConnection shared;
 
-    /**
-     * Prepares to commit.
-     *
-     * @param context what the parts of a client share
-     * @param shared the connection for transactions without ephemeral keys
-     */
     ZkTransactions(ZkContext context, SharedConnection shared) {
         this.context = context;
         this.shared = shared;
@@ -37,61 +30,37 @@ final class ZkTransactions {
 
     /** The connection on which a transaction is sent. */
     interface Route {
-        /**
-         * Runs something with the connection.
-         *
-         * @param next what waits for it
-         */
-        void whenUp(ZkHandle.Waiting next);
+        void whenUp(ZkHandle.Waiter next);
 
-        /**
-         * A request came back without a server's answer.
-         *
-         * @param asked the client that was asked
-         */
-        void unanswered(RevisionClient asked);
+        void onNoReply(RevisionClient source);
 
-        /**
-         * A transaction was committed.
-         *
-         * @param revision its revision
-         */
         void committed(long revision);
     }
 
-    /** {@return the route of transactions without ephemeral keys} */
     Route sharedRoute() {
         return new Route() {
             @Override
-            public void whenUp(ZkHandle.Waiting next) {
+            public void whenUp(ZkHandle.Waiter next) {
                 shared.whenUp(next);
             }
 
             @Override
-            public void unanswered(RevisionClient asked) {
-                shared.unanswered(asked);
+            public void onNoReply(RevisionClient source) {
+                shared.onNoReply(source);
             }
 
             @Override
             public void committed(long revision) {
-                // The same connection reads, so it cannot fall behind.
+                // Reads use the same connection, so they already see this revision.
             }
         };
     }
 
-    /**
-     * Commits a transaction.
-     *
-     * @param call the call
-     * @param txn the transaction
-     * @param route the connection: that of the owner if there are ephemeral keys
-     */
     void commit(ZkCall<TxnResult> call, Txn txn, Route route) {
         new Attempts(call, txn, route).start();
     }
 
-    /** One transaction, until a server has decided it. */
-    private final class Attempts implements ZkHandle.Waiting {
+    private final class Attempts implements ZkHandle.Waiter {
         private final ZkCall<TxnResult> call;
         private final Txn txn;
         private final Route route;
@@ -107,8 +76,8 @@ final class ZkTransactions {
 
         void start() {
             if (attempts >= ATTEMPTS_MAX) {
-                call.fail(new CoordinationException("the directories of a transaction changed again and again:"
-                        + " attempts=" + attempts + ", txn=" + txn + "; nothing was applied"));
+                call.fail(new CoordinationException("the directories of a transaction kept changing:" + " attempts="
+                        + attempts + ", txn=" + txn + "; nothing was applied"));
                 return;
             }
             attempts++;
@@ -116,25 +85,25 @@ final class ZkTransactions {
         }
 
         @Override
-        public boolean isOver() {
-            return call.isOver();
+        public boolean isDone() {
+            return call.isDone();
         }
 
         @Override
-        public void refuse(CoordinationException cause) {
+        public void reject(CoordinationException cause) {
             call.fail(cause);
         }
 
         @Override
-        public void go(RevisionClient client) {
-            call.sending();
+        public void run(RevisionClient client) {
+            call.markSent();
             client.multi(plan.ops(), reply -> decided(client, reply));
         }
 
         private void decided(RevisionClient client, Reply<List<OpResult>> reply) {
             if (!reply.isReplied()) {
-                route.unanswered(client);
-                call.failUnanswered();
+                route.onNoReply(client);
+                call.failNoReply();
                 return;
             }
             List<OpResult> results = reply.value();
@@ -147,9 +116,9 @@ final class ZkTransactions {
                 call.failInconclusive(reply.code());
                 return;
             }
-            call.refusedByServer();
+            call.markNotApplied();
             int failed = results == null ? MultiPlan.NO_OP : plan.failedOp(results);
-            if (call.isOver()) {
+            if (call.isDone()) {
                 return;
             }
             if (failed == MultiPlan.NO_OP) {
@@ -163,7 +132,7 @@ final class ZkTransactions {
             TxnOp op = txn.ops().get(index);
             boolean creates = creates(op);
             switch (code) {
-                case BADVERSION -> inspectOther(client, index);
+                case BADVERSION -> inspectVersionMismatch(client, index);
                 case NOCHILDRENFOREPHEMERALS -> conflict(index, TxnResult.Kind.NOT_A_LEAF);
                 case NODEEXISTS -> inspectExisting(client, index);
                 case NONODE -> {
@@ -187,12 +156,12 @@ final class ZkTransactions {
             call.settle(new TxnResult.Conflict(index, kind));
         }
 
-        /** The node of a new entry exists: an entry, a directory, or one that is empty and can be replaced. */
+        /** Handles NODEEXISTS: the node is an entry, a non-empty directory, or an empty one that can be replaced. */
         private void inspectExisting(RevisionClient client, int index) {
             client.read(context.paths().path(txn.ops().get(index).key()), reply -> {
                 ZkNode node = reply.value();
                 if (node == null) {
-                    gone(client, reply);
+                    onInspectionFailed(client, reply);
                 } else if (node.isEntry()) {
                     conflict(index, TxnResult.Kind.EXISTS);
                 } else if (node.stat().getNumChildren() > 0) {
@@ -204,8 +173,8 @@ final class ZkTransactions {
             });
         }
 
-        /** The node has another version than expected: another one of the entry, or it is a directory. */
-        private void inspectOther(RevisionClient client, int index) {
+        /** Handles BADVERSION: the entry has changed, or the node is a directory. */
+        private void inspectVersionMismatch(RevisionClient client, int index) {
             client.read(context.paths().path(txn.ops().get(index).key()), reply -> {
                 ZkNode node = reply.value();
                 boolean absent = reply.code() == Code.NONODE || (node != null && !node.isEntry());
@@ -213,13 +182,13 @@ final class ZkTransactions {
             });
         }
 
-        /** Access was denied: by our own list that keeps entries and directories apart, or by someone else's. */
+        /** Handles NOAUTH, caused either by the ACLs that separate entries from directories or by a foreign ACL. */
         private void inspectDenied(RevisionClient client, int index, boolean creates) {
             Key key = txn.ops().get(index).key();
             client.read(context.paths().path(creates ? key.parent() : key), reply -> {
                 ZkNode node = reply.value();
                 if (node == null) {
-                    gone(client, reply);
+                    onInspectionFailed(client, reply);
                 } else if (creates && node.isEntry() && !key.parent().isRoot()) {
                     conflict(index, TxnResult.Kind.NOT_A_LEAF);
                 } else if (!creates && !node.isEntry()) {
@@ -230,10 +199,10 @@ final class ZkTransactions {
             });
         }
 
-        /** A node that stood in the way is gone by now, or the connection: try again. */
-        private void gone(RevisionClient client, Reply<?> reply) {
+        /** Retries if the conflicting node has been deleted or the connection was lost. */
+        private void onInspectionFailed(RevisionClient client, Reply<?> reply) {
             if (!reply.isReplied()) {
-                route.unanswered(client);
+                route.onNoReply(client);
                 start();
             } else if (reply.code() == Code.NONODE) {
                 start();
@@ -256,7 +225,7 @@ final class ZkTransactions {
             DirectoryReplies replies =
                     new DirectoryReplies(paths.size(), (path, code) -> directoriesCreated(client, path, code));
             for (String path : paths) {
-                // Those of the chroot belong to the operator and stay; ours go when they are empty.
+                // Chroot nodes belong to the operator and persist. Other directories are removed when empty.
                 CreateMode mode = context.paths().isChroot(path) ? CreateMode.PERSISTENT : CreateMode.CONTAINER;
                 ZkAcl acl = context.security().acl();
                 List<ACL> list = context.paths().isAboveChroot(path) ? acl.above() : acl.directory();
@@ -268,7 +237,7 @@ final class ZkTransactions {
             switch (code) {
                 case OK -> start();
                 case CONNECTIONLOSS, SESSIONEXPIRED -> {
-                    route.unanswered(client);
+                    route.onNoReply(client);
                     start();
                 }
                 case NOAUTH -> inspectDeniedDirectory(client, path);
@@ -283,7 +252,7 @@ final class ZkTransactions {
             }
         }
 
-        /** A directory may not be made: an entry of ours is above it, or the node above it belongs to someone else. */
+        /** Handles NOAUTH for a new directory: its parent is an entry or belongs to another user. */
         private void inspectDeniedDirectory(RevisionClient client, String path) {
             String parent = path.substring(0, path.lastIndexOf('/'));
             if (parent.isEmpty()
@@ -296,7 +265,7 @@ final class ZkTransactions {
             client.read(parent, reply -> {
                 ZkNode node = reply.value();
                 if (node == null) {
-                    gone(client, reply);
+                    onInspectionFailed(client, reply);
                 } else if (node.isEntry()) {
                     conflict(firstBelow(path), TxnResult.Kind.NOT_A_LEAF);
                 } else {

@@ -18,15 +18,14 @@ import org.apache.zookeeper.WatchedEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one subtree. ZooKeeper's recursive watch only names the node that changed, and loses what happens while the
- * connection is down. So: set the watch, read the whole subtree, read again each node that an event names; and all anew
- * when the connection is back. Owned by the loop.
+ * Watches a subtree. ZooKeeper's recursive watch reports only paths and misses changes while disconnected. This class
+ * sets the watch, reads the subtree, rereads each node that an event names, and starts over after reconnecting.
+ * Confined to the loop.
  *
- * <p><b>Revisions.</b> A server sends the events of a transaction before any reply that shows it. When all nodes named
- * by events have been read and no further event came meanwhile, the state is that of the store at the highest revision
- * of these replies; a transaction then shows as a whole. Under steady writes that moment may not come: after
- * {@link #ROUNDS_MAX} rounds what was read is given, with the highest revision before the first event that was not
- * followed yet.
+ * <p><b>Revisions.</b> A server sends a transaction's events before any reply that reflects it. Once all dirty nodes
+ * are read and no new event has arrived, the state is consistent at the highest revision of those replies. Under
+ * continuous writes that may never happen, so after {@link #ROUNDS_MAX} rounds the changes are delivered with the
+ * revision just before the first unprocessed event.
  */
 final class ZkWatch {
     private static final int ROUNDS_MAX = 3;
@@ -35,15 +34,15 @@ final class ZkWatch {
     private final ZkContext context;
     private final WatchFeed feed;
     private final String top;
-    /** Nodes named by events and not read since, the one that waits longest first. */
+    /** Nodes with events that have not been reread, oldest first. */
     private final Map<String, NodeEvents> dirty = new LinkedHashMap<>();
     /** Nodes read in this round. */
     private final Map<String, NodeEvents> reading = new HashMap<>();
-    /** What was read since the feed was given something. */
+    /** Changes read since the last delivery. */
     private final Map<Key, Change> gathered = new HashMap<>();
 
     private @Nullable RevisionClient client;
-    /** Counts connections, so that replies on an old one are known. */
+    /** Incremented for each connection, so that stale replies can be ignored. */
     private long generation;
 
     private boolean snapshotGiven;
@@ -52,66 +51,48 @@ final class ZkWatch {
     private int rounds;
     private long revision;
 
-    /**
-     * Prepares to follow.
-     *
-     * @param context what the parts of a client share
-     * @param feed is given what is seen
-     */
     ZkWatch(ZkContext context, WatchFeed feed) {
         this.context = context;
         this.feed = feed;
         this.top = context.paths().path(feed.dir());
     }
 
-    /** {@return the path of the top of the subtree} */
     String top() {
         return top;
     }
 
-    /**
-     * Tells whether this watch follows a node.
-     *
-     * @param path its path
-     * @return true if so
-     */
     boolean covers(String path) {
         return top.length() == 1 || path.equals(top) || (path.startsWith(top) && path.startsWith("/", top.length()));
     }
 
-    /**
-     * The connection is there, or there again.
-     *
-     * @param connected takes requests
-     */
     void onUp(RevisionClient connected) {
         client = connected;
         generation++;
-        long mine = generation;
+        long startedGeneration = generation;
         busy = true;
         dirty.clear();
         reading.clear();
         gathered.clear();
         connected.watchBelow(top, code -> {
-            if (mine == generation && !closed) {
-                onWatchSet(connected, mine, code);
+            if (startedGeneration == generation && !closed) {
+                onWatchSet(connected, startedGeneration, code);
             }
         });
     }
 
-    private void onWatchSet(RevisionClient connected, long mine, Code code) {
+    private void onWatchSet(RevisionClient connected, long startedGeneration, Code code) {
         if (code == Code.OK) {
-            readAll(connected, mine);
+            readAll(connected, startedGeneration);
         } else if (code != Code.CONNECTIONLOSS && code != Code.SESSIONEXPIRED) {
-            refuse(code);
+            reject(code);
         }
     }
 
-    private void readAll(RevisionClient connected, long mine) {
+    private void readAll(RevisionClient connected, long startedGeneration) {
         new NodeReader(connected, context.paths(), NodeReader.Depth.SUBTREE, new NodeReader.Receiver() {
                     @Override
                     public void onRead(NodeReader.Result result) {
-                        if (mine == generation && !closed) {
+                        if (startedGeneration == generation && !closed) {
                             snapshotGiven = true;
                             revision = Math.max(revision, result.fromRevision());
                             feed.snapshot(new Listing(result.fromRevision(), result.entries()));
@@ -121,41 +102,35 @@ final class ZkWatch {
 
                     @Override
                     public void onFailed(Code code, boolean replied) {
-                        failed(mine, code, replied);
+                        failed(startedGeneration, code, replied);
                     }
                 })
                 .read(List.of(top));
     }
 
-    private void failed(long mine, Code code, boolean replied) {
-        if (mine == generation && !closed && replied) {
-            refuse(code);
+    private void failed(long startedGeneration, Code code, boolean replied) {
+        if (startedGeneration == generation && !closed && replied) {
+            reject(code);
         }
-        // Without an answer the connection is lost, and the next one reads all anew.
+        // No reply means a lost connection; the next one takes a new snapshot.
     }
 
-    private void refuse(Code code) {
+    private void reject(Code code) {
         feed.refuse(ZkErrors.rejected(
                 code, "watch dir=" + feed.dir(), context.address().servers()));
     }
 
-    /** The connection is lost. */
     void onDown() {
         generation++;
         client = null;
         busy = false;
         if (snapshotGiven && !closed) {
             feed.degraded(new ConnectionLostException(
-                    "connection to ZooKeeper lost, the watch reads all anew when it is" + " back: dir=" + feed.dir()
+                    "connection to ZooKeeper lost, the watch will resynchronize after reconnecting: dir=" + feed.dir()
                             + ", servers=" + context.address().servers()));
         }
     }
 
-    /**
-     * A node below the top changed.
-     *
-     * @param event what happened where
-     */
     void onEvent(WatchedEvent event) {
         if (closed || client == null || !context.paths().mayHoldEntry(event.getPath())) {
             return;
@@ -189,18 +164,18 @@ final class ZkWatch {
             reading.put(next.getKey(), next.getValue());
             waiting.remove();
         }
-        long mine = generation;
+        long startedGeneration = generation;
         new NodeReader(connected, context.paths(), NodeReader.Depth.NODES, new NodeReader.Receiver() {
                     @Override
                     public void onRead(NodeReader.Result result) {
-                        if (mine == generation && !closed) {
+                        if (startedGeneration == generation && !closed) {
                             gather(result);
                         }
                     }
 
                     @Override
                     public void onFailed(Code code, boolean replied) {
-                        failed(mine, code, replied);
+                        failed(startedGeneration, code, replied);
                     }
                 })
                 .read(List.copyOf(reading.keySet()));
@@ -217,12 +192,12 @@ final class ZkWatch {
             gathered.put(key, new Change.Deleted(key, events.deletedAt(readRevision)));
         });
         if (dirty.isEmpty() || rounds >= ROUNDS_MAX) {
-            give(result.toRevision());
+            deliver(result.toRevision());
         }
         nextRound();
     }
 
-    private void give(long readRevision) {
+    private void deliver(long readRevision) {
         long reached = readRevision;
         for (NodeEvents pending : dirty.values()) {
             reached = Math.min(reached, pending.first() - 1);
@@ -235,7 +210,6 @@ final class ZkWatch {
         feed.changes(changes, revision);
     }
 
-    /** Stops to follow. */
     void close() {
         closed = true;
         generation++;

@@ -18,28 +18,12 @@ final class ZkWatches {
     private final List<Open> open = new ArrayList<>();
     private @Nullable RevisionClient client;
 
-    /**
-     * A watch with what it feeds.
-     *
-     * @param watch follows the subtree
-     * @param feed merges and delivers
-     */
     private record Open(ZkWatch watch, WatchFeed feed) {}
 
-    /**
-     * Begins without a watch.
-     *
-     * @param context what the parts of a client share
-     */
     ZkWatches(ZkContext context) {
         this.context = context;
     }
 
-    /**
-     * Adds a watch.
-     *
-     * @param feed what it feeds
-     */
     void add(WatchFeed feed) {
         ZkWatch watch = new ZkWatch(context, feed);
         open.add(new Open(watch, feed));
@@ -49,11 +33,7 @@ final class ZkWatches {
         }
     }
 
-    /**
-     * Removes a watch; the server forgets it with the last one on the same node.
-     *
-     * @param feed what it feeds
-     */
+    /** Removes a watch, and the server-side watch if no other uses the same path. */
     void remove(WatchFeed feed) {
         for (Open candidate : List.copyOf(open)) {
             if (candidate.feed() == feed) {
@@ -72,16 +52,11 @@ final class ZkWatches {
         }
         connected.unwatch(top, code -> {
             if (code != Code.OK && code != Code.NOWATCHER) {
-                LOG.debug("ZooKeeper did not confirm the end of a watch: path={}, code={}", top, code);
+                LOG.debug("ZooKeeper did not confirm removing a watch: path={}, code={}", top, code);
             }
         });
     }
 
-    /**
-     * The connection is there, or there again.
-     *
-     * @param connected takes requests
-     */
     void onUp(RevisionClient connected) {
         client = connected;
         for (Open each : List.copyOf(open)) {
@@ -89,7 +64,6 @@ final class ZkWatches {
         }
     }
 
-    /** The connection is lost. */
     void onDown() {
         client = null;
         for (Open each : List.copyOf(open)) {
@@ -97,27 +71,16 @@ final class ZkWatches {
         }
     }
 
-    /**
-     * The servers refuse the client.
-     *
-     * @param cause why
-     */
     void onRejected(CoordinationException cause) {
         for (Open each : List.copyOf(open)) {
             each.feed().refuse(cause);
         }
     }
 
-    /** {@return whether nobody watches} */
     boolean isEmpty() {
         return open.isEmpty();
     }
 
-    /**
-     * A node changed.
-     *
-     * @param event what happened where
-     */
     void onEvent(WatchedEvent event) {
         for (Open each : List.copyOf(open)) {
             if (each.watch().covers(event.getPath())) {

@@ -10,7 +10,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.nio.file.Files;
 import java.util.Random;
 
-/** What this module may know and call. There is no list of exceptions. */
+/** Dependency rules of this module. */
 @AnalyzeClasses(packages = "io.tidemark.coordination.zk", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
     @ArchTest

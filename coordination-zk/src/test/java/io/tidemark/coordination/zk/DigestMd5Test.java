@@ -27,7 +27,7 @@ class DigestMd5Test {
 
     // The example of RFC 2831, section 4.
     @Test
-    void shouldAnswerTheExampleOfTheRfc() {
+    void shouldMatchTheRfcExample() {
         DigestMd5 exchange = new DigestMd5("chris", "imap/elwood.innosoft.com", "OA6MHXh6VqTrRk");
         byte[] challenge = bytes("realm=\"elwood.innosoft.com\",nonce=\"OA6MG9tEQGm2hh\",qop=\"auth\","
                 + "algorithm=md5-sess,charset=utf-8");
@@ -38,10 +38,10 @@ class DigestMd5Test {
         assertTrue(exchange.isProof(bytes("rspauth=ea40f60335c427b5527b84dbabcdfffd")));
     }
 
-    // The JDK's server, which is ZooKeeper's, is convinced by users and passwords with all kinds of letters.
+    // ZooKeeper uses the JDK's SASL server. Covers non-ASCII users and passwords.
     @ParameterizedTest
     @CsvSource({"member,known", "'a \"quoted\" \\ name',p:w", "Jürgen,groß", "ユーザー,密码", "member,''"})
-    void shouldConvinceTheServerOfTheJdk(String user, String password) throws SaslException {
+    void shouldAuthenticateWithTheJdkServer(String user, String password) throws SaslException {
         SaslServer server = server(user, password);
         DigestMd5 exchange = new DigestMd5(user, "zookeeper/zk-sasl-md5", "0123456789abcdef");
         byte[] challenge = server.evaluateResponse(new byte[0]);
@@ -68,9 +68,8 @@ class DigestMd5Test {
         });
     }
 
-    // What is no challenge that can be answered safely is not answered, and nothing is a proof before.
     @Test
-    void shouldNotAnswerWhatIsNoChallenge() {
+    void shouldRejectUnsupportedChallenges() {
         DigestMd5 exchange = new DigestMd5("member", "zookeeper/zk-sasl-md5", "0123456789abcdef");
         for (String text : List.of(
                 "",

@@ -13,8 +13,8 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real ZooKeeper server in this process, on a free port of the loopback address, with its data in a folder. It can be
- * stopped and started again on the same port, and end sessions as if their time had run out. For tests of any module.
+ * A real in-process ZooKeeper server on a free loopback port, for tests of any module. It can restart on the same port
+ * and expire sessions on demand.
  */
 public final class EmbeddedZooKeeper implements AutoCloseable {
     private static final int TICK_MS = 200;
@@ -22,23 +22,23 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     private static final int SESSION_MS_MAX = 40_000;
     private static final int CONNECTIONS_MAX = 1_000;
 
-    private final Path folder;
+    private final Path directory;
     private final int port = FreePorts.next();
     private @Nullable ZooKeeperServer server;
     private @Nullable ServerCnxnFactory acceptor;
 
-    private EmbeddedZooKeeper(Path folder) {
-        this.folder = folder;
+    private EmbeddedZooKeeper(Path directory) {
+        this.directory = directory;
     }
 
     /**
      * Starts a server.
      *
-     * @param folder where it keeps its data; the caller deletes it
+     * @param directory where it keeps its data; the caller deletes it
      * @return the server, to be closed by the caller
      */
-    public static EmbeddedZooKeeper start(Path folder) {
-        EmbeddedZooKeeper started = new EmbeddedZooKeeper(folder);
+    public static EmbeddedZooKeeper start(Path directory) {
+        EmbeddedZooKeeper started = new EmbeddedZooKeeper(directory);
         started.start();
         return started;
     }
@@ -49,7 +49,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             throw new IllegalStateException("server is running: servers=" + servers());
         }
         try {
-            ZooKeeperServer next = new ZooKeeperServer(folder.toFile(), folder.toFile(), TICK_MS);
+            ZooKeeperServer next = new ZooKeeperServer(directory.toFile(), directory.toFile(), TICK_MS);
             next.setMinSessionTimeout(SESSION_MS_MIN);
             next.setMaxSessionTimeout(SESSION_MS_MAX);
             ServerCnxnFactory listener = new NIOServerCnxnFactory();
@@ -59,14 +59,14 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             acceptor = listener;
         } catch (IOException failed) {
             throw new UncheckedIOException(
-                    "ZooKeeper server does not start: folder=" + folder + ", port=" + port, failed);
+                    "ZooKeeper server does not start: directory=" + directory + ", port=" + port, failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while a ZooKeeper server started", interrupted);
         }
     }
 
-    /** Stops the server; its clients lose their connections and are refused. The data stays. */
+    /** Stops the server and closes its connections. The data is kept. */
     public void stop() {
         ServerCnxnFactory listener = acceptor;
         ZooKeeperServer running = server;
@@ -105,26 +105,18 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         return running;
     }
 
-    /**
-     * The port.
-     *
-     * @return its number, the same for the whole life
-     */
+    /** Returns the client port, which is stable across restarts. */
     public int port() {
         return port;
     }
 
-    /**
-     * Where the server is.
-     *
-     * @return host and port
-     */
+    /** Returns the server's {@code host:port}. */
     public String servers() {
         return InetAddress.getLoopbackAddress().getHostAddress() + ":" + port;
     }
 
     /**
-     * Where a client finds its keys.
+     * Returns the coordination URI for a chroot.
      *
      * @param chroot the node above all keys, such as {@code /test}; empty for the top
      * @return the address for {@code Coordinations.open}

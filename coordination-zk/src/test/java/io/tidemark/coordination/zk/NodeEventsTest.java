@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class NodeEventsTest {
     private static final long NO_REVISION = -1;
 
-    // The node was gone when it was read at 72; the event of its new creation came before the reading was given on.
+    // The node was absent when read at revision 72, and was recreated before that result was delivered.
     @Test
     void shouldGiveADeletionItsOwnRevisionWhenTheNodeIsThereAgain() {
         NodeEvents events = NodeEvents.of(EventType.NodeDeleted, 70).and(NodeEvents.of(EventType.NodeCreated, 75));

@@ -10,14 +10,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ZkAddressTest {
-    // The form that the documentation names.
     @Test
     void shouldReadServersAndChroot() {
         ZkAddress address = ZkAddress.parse(URI.create("zk://h1:2181,h2:2182/a/b"));
         assertEquals(new ZkAddress("h1:2181,h2:2182", 2, "/a/b"), address);
     }
 
-    // What is left out has ZooKeeper's usual value.
     @Test
     void shouldTakeDefaultsForPortAndChroot() {
         assertEquals(new ZkAddress("h1:2181", 1, ""), ZkAddress.parse(URI.create("zk://h1")));
@@ -25,7 +23,6 @@ class ZkAddressTest {
         assertEquals(new ZkAddress("[::1]:2181", 1, ""), ZkAddress.parse(URI.create("zk://[::1]")));
     }
 
-    // Anything else is refused at once, not by a connection that never comes.
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -39,11 +36,10 @@ class ZkAddressTest {
                 "zk://h1/a?b=c",
                 "zk://h1/a#b"
             })
-    void shouldRejectWhatIsNoAddress(String text) {
+    void shouldRejectMalformedAddresses(String text) {
         assertThrows(IllegalArgumentException.class, () -> ZkAddress.parse(URI.create(text)));
     }
 
-    // Secrets do not belong into an address, and must not come back in a message.
     @Test
     void shouldRejectCredentialsWithoutRepeatingThem() {
         IllegalArgumentException rejected = assertThrows(

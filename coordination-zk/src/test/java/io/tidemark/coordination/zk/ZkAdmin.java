@@ -11,7 +11,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
-/** What somebody else does to a service of ZooKeeper, by ZooKeeper's own client. */
+/** Administrative actions through a plain ZooKeeper client. */
 final class ZkAdmin {
     private static final int SESSION_MS = 20_000;
     /** From it and its number a server makes the password of a session (ZooKeeperServer.generatePasswd). */
@@ -26,12 +26,7 @@ final class ZkAdmin {
         void run(ZooKeeper client) throws KeeperException, InterruptedException;
     }
 
-    /**
-     * Makes a node, and those above it, which only a user that nobody else knows may read and write.
-     *
-     * @param servers where the service is
-     * @param path the node
-     */
+    /** Creates a node, with its ancestors, that no test client is authorized to read or write. */
     static void guard(String servers, String path) {
         run(servers, 0, new byte[0], client -> {
             client.addAuthInfo("digest", "owner:known-to-nobody".getBytes(StandardCharsets.UTF_8));
@@ -67,13 +62,13 @@ final class ZkAdmin {
         try {
             ZooKeeper client = new ZooKeeper(servers, SESSION_MS, watcher, sessionId, password);
             try {
-                Await.until(() -> "an answer of ZooKeeper: servers=" + servers, () -> told.getCount() == 0);
+                Await.until(() -> "a reply from ZooKeeper: servers=" + servers, () -> told.getCount() == 0);
                 work.run(client);
             } finally {
                 client.close();
             }
         } catch (IOException | KeeperException failed) {
-            throw new IllegalStateException("ZooKeeper refuses: servers=" + servers, failed);
+            throw new IllegalStateException("ZooKeeper rejected a request: servers=" + servers, failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted during a call of ZooKeeper: servers=" + servers, interrupted);

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract on a real server. */
 class ZkContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Override
     protected CoordinationFixture openFixture() {
-        return new ZkFixture(folder);
+        return new ZkFixture(directory);
     }
 }

@@ -17,16 +17,16 @@ final class ZkEnsemble extends ServiceEnsemble<ZkProcess> {
     /** A ping has 12. */
     private static final int REQUEST_BYTES_MIN = 40;
 
-    /** Starts them with their data below a folder. */
-    ZkEnsemble(Path folder) {
-        super("zk", prepare(folder));
+    /** Starts them with their data below a directory. */
+    ZkEnsemble(Path directory) {
+        super("zk", prepare(directory));
     }
 
-    private static List<ZkProcess> prepare(Path folder) {
+    private static List<ZkProcess> prepare(Path directory) {
         List<ZkProcess> members = new ArrayList<>();
         List<String> lines = new ArrayList<>();
         for (int i = 1; i <= MEMBERS; i++) {
-            ZkProcess member = new ZkProcess(folder.resolve("zk-" + i), i);
+            ZkProcess member = new ZkProcess(directory.resolve("zk-" + i), i);
             member.port(FreePorts.next());
             members.add(member);
             lines.add("127.0.0.1:" + FreePorts.next() + ":" + FreePorts.next());
@@ -50,7 +50,7 @@ final class ZkEnsemble extends ServiceEnsemble<ZkProcess> {
 
     @Override
     public void compactHistory() {
-        // A ZooKeeper keeps no history: it tells nobody what changed while a watch was lost.
+        // ZooKeeper keeps no change history for watches.
         members().forEach(ZkProcess::awaitServing);
     }
 

@@ -9,15 +9,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the contract says of the back end, on three real servers, which the cases use one after the other. */
+/** The service contract on a shared three-server ensemble. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ZkEnsembleServiceTest extends ServiceSuite {
     private ZkEnsemble ensemble;
     private int cases;
 
     @BeforeAll
-    void open(@TempDir Path folder) {
-        ensemble = new ZkEnsemble(folder);
+    void open(@TempDir Path directory) {
+        ensemble = new ZkEnsemble(directory);
     }
 
     @AfterAll

@@ -8,10 +8,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The faults of single members, with three real servers. */
 class ZkEnsembleTest extends EnsembleContract {
     @TempDir
-    static Path folder;
+    static Path directory;
 
     @Override
     protected EnsembleFixture openFixture() {
-        return new ZkEnsemble(folder);
+        return new ZkEnsemble(directory);
     }
 }

@@ -23,9 +23,9 @@ final class ZkFixture implements CoordinationFixture {
     private final Map<Coordination, TcpProxy> clients = new ConcurrentHashMap<>();
     private final EmbeddedZooKeeper server;
 
-    /** Starts the server with its data in a folder. */
-    ZkFixture(Path folder) {
-        server = EmbeddedZooKeeper.start(folder);
+    /** Starts the server with its data in a directory. */
+    ZkFixture(Path directory) {
+        server = EmbeddedZooKeeper.start(directory);
     }
 
     @Override
@@ -92,7 +92,7 @@ final class ZkFixture implements CoordinationFixture {
 
     @Override
     public void compactHistory() {
-        // A ZooKeeper keeps no history: it tells nobody what changed while a watch was lost.
+        // ZooKeeper keeps no change history for watches.
         server.requireRunning();
     }
 

@@ -38,13 +38,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the entries look like to ZooKeeper's own tools, and what those can do to them. */
+/** The node layout as seen and modified by other ZooKeeper clients. */
 class ZkNodesTest {
     private static final Duration TTL = Duration.ofSeconds(5);
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private EmbeddedZooKeeper server;
     private Coordination client;
@@ -52,7 +52,7 @@ class ZkNodesTest {
 
     @BeforeEach
     void open() throws Exception {
-        server = EmbeddedZooKeeper.start(folder);
+        server = EmbeddedZooKeeper.start(directory);
         client = Coordinations.open(server.uri("/x/y"), CoordinationConfig.defaults());
         CountDownLatch connected = new CountDownLatch(1);
         raw = new ZooKeeper(server.servers(), 10_000, event -> {

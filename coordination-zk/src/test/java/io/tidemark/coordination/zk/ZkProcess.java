@@ -21,12 +21,12 @@ import java.util.TreeMap;
 
 /**
  * A real ZooKeeper server in a process of its own, alone or a member of an ensemble, on ports of the loopback address,
- * with its data in a folder. It can be killed, started again, and stopped for a while.
+ * with its data in a directory. It can be killed, started again, and stopped for a while.
  */
 final class ZkProcess extends ServiceMember {
-    private static final int ANSWER_MS_MAX = 5_000;
+    private static final int REPLY_MS_MAX = 5_000;
 
-    private final Path folder;
+    private final Path directory;
     private final int id;
     private final Map<String, String> config = new TreeMap<>();
     private final List<String> jvmOptions = new ArrayList<>();
@@ -34,9 +34,9 @@ final class ZkProcess extends ServiceMember {
     private int clientPort;
     private int plainPort;
 
-    /** Prepares a server that keeps all in a folder, which the caller deletes. */
-    ZkProcess(Path folder, int id) {
-        this.folder = folder;
+    /** Prepares a server that keeps all in a directory, which the caller deletes. */
+    ZkProcess(Path directory, int id) {
+        this.directory = directory;
         this.id = id;
         config.put("tickTime", "200");
         config.put("initLimit", "100");
@@ -50,8 +50,8 @@ final class ZkProcess extends ServiceMember {
     }
 
     /** A server of its own. */
-    static ZkProcess alone(Path folder) {
-        return new ZkProcess(folder, 1);
+    static ZkProcess alone(Path directory) {
+        return new ZkProcess(directory, 1);
     }
 
     /** Sets a line of the configuration. */
@@ -97,10 +97,10 @@ final class ZkProcess extends ServiceMember {
 
     private Path write(String name, String text) {
         try {
-            Files.createDirectories(folder);
-            return Files.writeString(folder.resolve(name), text);
+            Files.createDirectories(directory);
+            return Files.writeString(directory.resolve(name), text);
         } catch (IOException failed) {
-            throw new UncheckedIOException("file cannot be written: folder=" + folder + ", name=" + name, failed);
+            throw new UncheckedIOException("file cannot be written: directory=" + directory + ", name=" + name, failed);
         }
     }
 
@@ -121,11 +121,11 @@ final class ZkProcess extends ServiceMember {
             config.put("secureClientPortAddress", "127.0.0.1");
         }
         config.put("clientPort", Integer.toString(plainPort));
-        config.put("dataDir", folder.resolve("data").toString());
+        config.put("dataDir", directory.resolve("data").toString());
         try {
-            Files.createDirectories(folder.resolve("data"));
+            Files.createDirectories(directory.resolve("data"));
         } catch (IOException failed) {
-            throw new UncheckedIOException("folder cannot be made: folder=" + folder, failed);
+            throw new UncheckedIOException("directory cannot be made: directory=" + directory, failed);
         }
         write("data/myid", Integer.toString(id));
         StringBuilder lines = new StringBuilder();
@@ -150,7 +150,7 @@ final class ZkProcess extends ServiceMember {
                 System.getProperty("java.class.path"),
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 file.toString()));
-        launch(command, folder.resolve("server.log"));
+        launch(command, directory.resolve("server.log"));
     }
 
     @Override
@@ -165,15 +165,15 @@ final class ZkProcess extends ServiceMember {
 
     /** What the server says it is: standalone, leader or follower; empty if it does not serve. */
     private String mode() {
-        String answer = ask("srvr");
-        int at = answer.indexOf("Mode: ");
-        return at < 0 ? "" : answer.substring(at + 6, answer.indexOf('\n', at)).strip();
+        String reply = ask("srvr");
+        int at = reply.indexOf("Mode: ");
+        return at < 0 ? "" : reply.substring(at + 6, reply.indexOf('\n', at)).strip();
     }
 
     private String ask(String word) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), plainPort), ANSWER_MS_MAX);
-            socket.setSoTimeout(ANSWER_MS_MAX);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), plainPort), REPLY_MS_MAX);
+            socket.setSoTimeout(REPLY_MS_MAX);
             socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
             InputStream in = socket.getInputStream();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What is logged, and what failures say, with a real server. Alone, because all of this process's log is read. */
+/** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
 @Timeout(180)
 class ZkSecretsTest {
@@ -36,7 +36,7 @@ class ZkSecretsTest {
     private static final String PASSWORD = "known-to-members";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static Txn create(Key key) {
         return Txn.builder().create(key, VALUE).build();
@@ -49,11 +49,11 @@ class ZkSecretsTest {
     // All that is logged, at the finest level, by us and by ZooKeeper's client: no secret, and none in failures.
     @Test
     void shouldShowNoSecretInLogsAndFailures() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
         TlsConfig tls = TlsConfig.ofTrust(TlsStore.of(own.trustPkcs12(), Secret.of(TestIdentity.PASSWORD)))
                 .withKey(TlsStore.of(own.pkcs12(), Secret.of(TestIdentity.PASSWORD)));
         try (SecretLeaks leaks = SecretLeaks.watch(PASSWORD, TestIdentity.PASSWORD);
-                ZkProcess server = ZkProcess.alone(folder.resolve("zk"))
+                ZkProcess server = ZkProcess.alone(directory.resolve("zk"))
                         .withTls(own, own, "need")
                         .withSasl(Map.of("member", PASSWORD))
                         .start()) {

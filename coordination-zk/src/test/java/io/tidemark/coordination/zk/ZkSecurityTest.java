@@ -44,7 +44,7 @@ class ZkSecurityTest {
     private static final Duration TTL = Duration.ofSeconds(30);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static Txn create(Key key) {
         return Txn.builder().create(key, VALUE).build();
@@ -69,8 +69,8 @@ class ZkSecurityTest {
 
     /** Writes, reads, watches and holds an ephemeral key. */
     private static void assertServes(Coordination client) {
-        // On a machine that is busy a connection may break before the answer; then it is there, or may be made again.
-        Await.until(() -> "a write to be answered", () -> isReplied(client.commit(create(KEY))));
+        // Under load the connection may drop before the reply, so retry.
+        Await.until(() -> "a reply to a write", () -> isReplied(client.commit(create(KEY))));
         assertTrue(Await.value(client.get(KEY, ReadMode.LINEARIZABLE)).isPresent());
         WatchView view = new WatchView();
         Await.done(client.watch(Key.ROOT, view).ready());
@@ -103,10 +103,10 @@ class ZkSecurityTest {
                 client.watch(Key.ROOT, new WatchView()).ready());
     }
 
-    // What a user makes belongs to it alone; another password, another user and no user are kept out of it.
+    // Clients with another password, another user or no credentials are denied.
     @Test
     void shouldKeepTheNodesOfAUserFromOthers() {
-        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(folder)) {
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory)) {
             try (Coordination client = Coordinations.open(server.uri("/apps/test"), user("member", PASSWORD))) {
                 assertServes(client);
             }
@@ -119,17 +119,16 @@ class ZkSecurityTest {
                     assertAllDenied(client);
                 }
             }
-            // What lies above the chroot is not kept from others.
+            // Ancestors of the chroot remain open to other users.
             try (Coordination neighbour = Coordinations.open(server.uri("/apps/other"), user("nobody", "own"))) {
                 assertServes(neighbour);
             }
         }
     }
 
-    // The connection is made anew after a restart, and the server told again.
     @Test
-    void shouldTellTheUserAgainAfterReconnecting() {
-        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(folder);
+    void shouldReauthenticateAfterReconnecting() {
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);
                 Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD))) {
             WatchView view = new WatchView();
             Await.done(client.watch(Key.ROOT, view).ready());
@@ -144,10 +143,10 @@ class ZkSecurityTest {
         }
     }
 
-    // SASL: the right user is served, on a server that takes nobody else.
+    // The server requires SASL.
     @Test
-    void shouldProveAUserBySasl() {
-        try (ZkProcess server = ZkProcess.alone(folder)
+    void shouldAuthenticateWithSasl() {
+        try (ZkProcess server = ZkProcess.alone(directory)
                 .withSasl(Map.of("member", PASSWORD, "other", "known-to-others"))
                 .withProperty("zookeeper.sessionRequireClientSASLAuth", "true")
                 .start()) {
@@ -183,7 +182,7 @@ class ZkSecurityTest {
                             client.watch(Key.ROOT, new WatchView()).ready());
                 }
             }
-            // A refusal is not for ever: the password is asked for anew.
+            // A rejection is temporary: the password is read again.
             password.set("wrong");
             try (Coordination client = Coordinations.open(server.uri("/test"), right)) {
                 assertDenied(client.get(KEY, ReadMode.LINEARIZABLE));
@@ -202,10 +201,10 @@ class ZkSecurityTest {
         return !call.toCompletableFuture().isCompletedExceptionally();
     }
 
-    // A server without SASL must not serve who asks for it: the nodes would be anybody's.
+    // Falling back to no authentication would leave the nodes unprotected.
     @Test
     void shouldRejectAServerWithoutSasl() {
-        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(folder);
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);
                 Coordination client = Coordinations.open(server.uri("/test"), sasl("member", PASSWORD))) {
             assertDenied(client.commit(create(KEY)));
         }
@@ -214,10 +213,11 @@ class ZkSecurityTest {
     // The server's certificate is trusted, from PEM and from PKCS12; another one is not.
     @Test
     void shouldEncryptToATrustedServerOnly() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
-        TestIdentity stranger = TestIdentity.create(folder, "stranger", "ip:127.0.0.1");
-        try (ZkProcess server =
-                ZkProcess.alone(folder.resolve("zk")).withTls(own, own, "none").start()) {
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
+        TestIdentity stranger = TestIdentity.create(directory, "stranger", "ip:127.0.0.1");
+        try (ZkProcess server = ZkProcess.alone(directory.resolve("zk"))
+                .withTls(own, own, "none")
+                .start()) {
             TlsConfig right = TlsConfig.ofTrust(TlsStore.of(own.certificatePem()));
             try (Coordination client = Coordinations.open(server.uri("/pem"), tls(right))) {
                 assertServes(client);
@@ -239,11 +239,11 @@ class ZkSecurityTest {
         }
     }
 
-    // A certificate for another host is refused. ZooKeeper's client cannot be told not to look, so nobody may ask that.
+    // ZooKeeper's client cannot disable host name verification, so that setting is rejected.
     @Test
     void shouldCheckTheHostName() {
-        TestIdentity elsewhere = TestIdentity.create(folder, "elsewhere", "dns:elsewhere.example");
-        try (ZkProcess server = ZkProcess.alone(folder.resolve("zk"))
+        TestIdentity elsewhere = TestIdentity.create(directory, "elsewhere", "dns:elsewhere.example");
+        try (ZkProcess server = ZkProcess.alone(directory.resolve("zk"))
                 .withTls(elsewhere, elsewhere, "none")
                 .start()) {
             TlsConfig checked = TlsConfig.ofTrust(TlsStore.of(elsewhere.certificatePem()));
@@ -255,13 +255,12 @@ class ZkSecurityTest {
         }
     }
 
-    // A server that asks for certificates takes the right one, and neither another nor none.
     @Test
-    void shouldProveWhoTheClientIs() {
-        TestIdentity own = TestIdentity.create(folder, "server", "ip:127.0.0.1");
-        TestIdentity member = TestIdentity.create(folder, "member", "dns:member");
-        TestIdentity stranger = TestIdentity.create(folder, "stranger", "dns:stranger");
-        try (ZkProcess server = ZkProcess.alone(folder.resolve("zk"))
+    void shouldAuthenticateWithAClientCertificate() {
+        TestIdentity own = TestIdentity.create(directory, "server", "ip:127.0.0.1");
+        TestIdentity member = TestIdentity.create(directory, "member", "dns:member");
+        TestIdentity stranger = TestIdentity.create(directory, "stranger", "dns:stranger");
+        try (ZkProcess server = ZkProcess.alone(directory.resolve("zk"))
                 .withTls(own, member, "need")
                 .start()) {
             TlsConfig none = TlsConfig.ofTrust(TlsStore.of(own.certificatePem()));
@@ -281,17 +280,16 @@ class ZkSecurityTest {
         }
     }
 
-    // Files that are not there: told at the first call, with their names, and without an endless loop.
     @Test
     void shouldNameFilesThatCannotBeRead() {
-        TlsConfig missing = TlsConfig.ofTrust(TlsStore.of(folder.resolve("missing.pem")));
-        Credentials hidden = Credentials.password("member", Secret.file(folder.resolve("missing-password")));
+        TlsConfig missing = TlsConfig.ofTrust(TlsStore.of(directory.resolve("missing.pem")));
+        Credentials hidden = Credentials.password("member", Secret.file(directory.resolve("missing-password")));
         for (CoordinationConfig unusable :
                 List.of(tls(missing), config().credentials(hidden).build())) {
             try (Coordination client = Coordinations.open("zk://127.0.0.1:1/", unusable)) {
                 String text = String.valueOf(Await.failure(CoordinationException.class, client.get(KEY, ReadMode.LOCAL))
                         .getMessage());
-                assertTrue(text.contains(folder.resolve("missing").toString()), text);
+                assertTrue(text.contains(directory.resolve("missing").toString()), text);
             }
         }
     }

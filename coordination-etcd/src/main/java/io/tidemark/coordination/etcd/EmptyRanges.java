@@ -9,42 +9,27 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The ranges of keys that must be empty for a transaction, joined until they are few enough: etcd takes 128 conditions
- * a transaction, and the creation of one key needs several. Two neighbours are joined across a gap in which no key is
- * known; if there was one after all, it is learned ({@link #learn}) and the ranges are joined elsewhere. Pure; not
- * thread-safe.
+ * The key ranges that must be empty for a transaction, merged to fit etcd's limit of 128 conditions (each create needs
+ * several). Adjacent ranges are merged across gaps with no known key. If a gap turns out to contain one, {@link #learn}
+ * records it and other gaps are chosen. Not thread-safe.
  */
-final class Absences {
+final class EmptyRanges {
     private static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
     private final List<KeyRange> exact;
     private final TreeSet<ByteString> known = new TreeSet<>(ORDER);
 
-    /**
-     * Takes the ranges.
-     *
-     * @param ranges the ranges, which do not overlap; in any order, perhaps twice
-     */
-    Absences(Set<KeyRange> ranges) {
+    /** The ranges must not overlap. */
+    EmptyRanges(Set<KeyRange> ranges) {
         exact = new ArrayList<>(ranges);
         exact.sort(Comparator.comparing(KeyRange::from, ORDER));
     }
 
-    /**
-     * Learns of keys that exist.
-     *
-     * @param keys the keys
-     */
     void learn(Set<ByteString> keys) {
         known.addAll(keys);
     }
 
-    /**
-     * Joins the ranges.
-     *
-     * @param most how many there may be
-     * @return the ranges; more than asked for if the known keys leave no other way
-     */
+    /** Returns the merged ranges, which exceed {@code most} if known keys prevent further merging. */
     List<KeyRange> atMost(int most) {
         Set<Integer> joined = gapsToClose(exact.size() - most);
         List<KeyRange> ranges = new ArrayList<>();
@@ -60,7 +45,9 @@ final class Absences {
         return ranges;
     }
 
-    /** The indices of the right neighbours of the gaps; narrow gaps first, as they are the likeliest to be empty. */
+    /**
+     * Returns the indices of the ranges to merge with their predecessors. Narrow gaps are the likeliest to be empty.
+     */
     private Set<Integer> gapsToClose(int count) {
         Set<Integer> closed = new HashSet<>();
         if (count <= 0) {
@@ -78,7 +65,7 @@ final class Absences {
         return closed;
     }
 
-    /** How long the common beginning of a range and its left neighbour is: the longer, the narrower is their gap. */
+    /** Returns the length of the prefix shared with the previous range. A longer prefix means a narrower gap. */
     private int sharedBytes(int index) {
         ByteString left = exact.get(index - 1).from();
         ByteString right = exact.get(index).from();
@@ -89,12 +76,7 @@ final class Absences {
         return shared;
     }
 
-    /**
-     * Tells whether a range is one of those taken, not a join of several.
-     *
-     * @param range the range
-     * @return true if so
-     */
+    /** Returns whether this is an original range rather than a merged one. */
     boolean isExact(KeyRange range) {
         return exact.contains(range);
     }

@@ -6,58 +6,50 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/**
- * Checks certificates as another does, but not the host name in them, which is checked by the methods that know the
- * connection. Immutable.
- */
-final class HostBlindTrust extends X509ExtendedTrustManager {
-    private final X509ExtendedTrustManager checking;
+/** A trust manager that skips host name verification by delegating to the overloads that take no connection. */
+final class NoHostnameTrustManager extends X509ExtendedTrustManager {
+    private final X509ExtendedTrustManager delegate;
 
-    /**
-     * Wraps a trust manager.
-     *
-     * @param checking checks the certificates
-     */
-    HostBlindTrust(X509ExtendedTrustManager checking) {
-        this.checking = checking;
+    NoHostnameTrustManager(X509ExtendedTrustManager delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        checking.checkServerTrusted(chain, authType);
+        delegate.checkServerTrusted(chain, authType);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        checking.checkServerTrusted(chain, authType);
+        delegate.checkServerTrusted(chain, authType);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        checking.checkServerTrusted(chain, authType);
+        delegate.checkServerTrusted(chain, authType);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        checking.checkClientTrusted(chain, authType);
+        delegate.checkClientTrusted(chain, authType);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        checking.checkClientTrusted(chain, authType);
+        delegate.checkClientTrusted(chain, authType);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        checking.checkClientTrusted(chain, authType);
+        delegate.checkClientTrusted(chain, authType);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return checking.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 }
