@@ -13,23 +13,21 @@ import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The README shows the program that is compiled and run here, with nothing beside it but this module and Agrona. */
-class ReadmeTest {
+/** Runs the example in docs/LOG.md with only this module and Agrona on the class path. */
+class LogGuideTest {
     private static final Path PROGRAM = Path.of("src/it/quickstart/LogQuickstart.java");
 
     @TempDir
     Path directory;
 
-    // The program stands twice, for readers and for the compiler; this keeps the two the same.
     @Test
     void shouldShowTheProgramThatIsCompiledAndRun() throws IOException {
-        final String readme = Files.readString(Path.of("../README.md"));
+        final String guide = Files.readString(Path.of("../docs/LOG.md"));
         assertTrue(
-                readme.contains("```java\n" + Files.readString(PROGRAM) + "```"),
-                "README.md and " + PROGRAM + " differ: copy the program from one to the other");
+                guide.contains("```java\n" + Files.readString(PROGRAM) + "```"),
+                "docs/LOG.md and " + PROGRAM + " differ: copy the program from one to the other");
     }
 
-    // It compiles against the public packages, ends by itself, and says what it stored.
     @Test
     void shouldRunTheProgram() throws IOException, InterruptedException {
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
