@@ -51,8 +51,8 @@ final class AdminFaults implements FaultFamily {
                 cluster.clients().get(fault.number() % cluster.clientCount()).client();
         // Half of the requests target the topic under load.
         String topic = topics.get(fault.number() / 7 % topics.size());
-        boolean lives = cluster.oracle().admin().exists(topic);
-        String any = fault.number() % 2 == 0 && lives ? topic : SimClient.TOPIC;
+        boolean exists = cluster.oracle().admin().exists(topic);
+        String any = fault.number() % 2 == 0 && exists ? topic : SimClient.TOPIC;
         switch (fault.kind()) {
             case MOVE -> traceReply(client, client.reassign(any, partition(fault, any), target(fault)));
             case CANCEL_MOVES -> {
@@ -66,7 +66,7 @@ final class AdminFaults implements FaultFamily {
                         client.alterTopic(any, Map.of("min.isr", Integer.toString(1 + fault.number() / 2 % 3))));
             case MAKE_TOPIC -> make(client, topic, fault);
             case DELETE_TOPIC -> {
-                if (!lives) {
+                if (!exists) {
                     make(client, topic, fault);
                 }
                 traceReply(client, client.deleteTopic(topic));

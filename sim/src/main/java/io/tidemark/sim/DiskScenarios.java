@@ -130,11 +130,7 @@ final class DiskScenarios {
             scenario.restart(a);
             scenario.await(
                     "the log is taken offline",
-                    () -> scenario.cluster
-                            .oracle()
-                            .sometimes()
-                            .counts()
-                            .containsKey(FailureRules.WORKING_LOG_GIVEN_UP));
+                    () -> scenario.cluster.oracle().sometimes().counts().containsKey(FailureRules.HEALTHY_LOG_OFFLINE));
 
             a.disk().heal();
             scenario.awaitInSync(a, true);

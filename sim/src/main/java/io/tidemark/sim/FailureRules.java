@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailureRules {
     /** Needs a full disk during a truncation. Seeds rarely reach this; {@link DiskScenarios} does. */
-    static final String WORKING_LOG_GIVEN_UP = "healthy log taken offline";
+    static final String HEALTHY_LOG_OFFLINE = "healthy log taken offline";
 
     private final SimCluster cluster;
     private final Map<Integer, String> failedBrokers = new TreeMap<>();
@@ -86,7 +86,7 @@ final class FailureRules {
         if (cause != null || failures.stream().noneMatch(file -> broker.isNeededBy(log, file))) {
             require(broker, "the log of " + partition + " was taken offline, failed calls=" + failures, cause);
         } else {
-            cluster.oracle().sometimes().reached(WORKING_LOG_GIVEN_UP);
+            cluster.oracle().sometimes().reached(HEALTHY_LOG_OFFLINE);
         }
     }
 

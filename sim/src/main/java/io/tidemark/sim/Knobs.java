@@ -166,7 +166,7 @@ record Knobs(
         return with(fsynced, continues, count);
     }
 
-    private Knobs with(boolean areForced, boolean doContinue, int laneCount) {
+    private Knobs with(boolean isFsynced, boolean doContinue, int laneCount) {
         return new Knobs(
                 brokers,
                 partitions,
@@ -189,7 +189,7 @@ record Knobs(
                 sendPauseNs,
                 deliveryMs,
                 driftPermille,
-                areForced,
+                isFsynced,
                 rebalanceMs,
                 doContinue,
                 laneCount,

@@ -298,14 +298,14 @@ final class Oracle implements SimBroker.Listener {
         SeenRecord.Member leader = before.leader();
         SeenBroker process = registered.get(leader.broker());
         Mirror mirror = mirror(leader.broker(), model.partition);
-        boolean lives = process != null
+        boolean isAlive = process != null
                 && process.running()
                 && process.incarnation() == leader.incarnation()
                 && mirror.role.equals("LEADER")
                 && mirror.incarnation == leader.incarnation()
                 && !mirror.mayLackUnflushed;
         boolean isMoved = next.leader().broker() == next.assignment().get(0) || !next.isHolder(leader.broker());
-        if (lives && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
+        if (isAlive && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
             SimViolation violation = new SimViolation(
                     "L-11",
                     "a live leader was replaced: partition=" + model.partition + ", before=[" + before + "], next=["

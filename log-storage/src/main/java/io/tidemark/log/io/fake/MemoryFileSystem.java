@@ -51,8 +51,8 @@ public final class MemoryFileSystem implements FileSystem {
         private int mappings;
         private boolean isLocked;
 
-        Node(boolean isFolder) {
-            entries = isFolder ? new TreeMap<>() : null;
+        Node(boolean isDirectory) {
+            entries = isDirectory ? new TreeMap<>() : null;
         }
 
         void reserve(int wanted) {
