@@ -18,6 +18,11 @@
     </module>
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="ParameterNumber"><property name="max" value="6"/></module>
+    <!-- The released constructor of BrokerConfig takes 30 arguments. -->
+    <module name="SuppressionXpathSingleFilter">
+      <property name="checks" value="ParameterNumber"/>
+      <property name="query" value="//CTOR_DEF/IDENT[@text='BrokerConfig']"/>
+    </module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>
     <!-- Methods need javadoc only in the API packages. -->

@@ -9,14 +9,14 @@ import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
 
 /**
- * An agent on a thread of its own. {@link #start} and {@link #stop} are called by the owner of the broker.
+ * Runs an agent on a dedicated thread. The broker's owner calls {@link #start} and {@link #stop}.
  *
- * <p>The agent goes on after anything that it throws, and is closed in any case. An end that nobody ordered is told
- * like a failure: a broker whose agent ended without a word would stay registered, and do nothing. Agrona's
- * {@code AgentRunner} ends so when its thread is interrupted, and after an {@link Error} it does not close the agent.
+ * <p>The agent keeps running after any throwable and is always closed. An unrequested exit is reported as a failure,
+ * because the broker would otherwise stay registered without serving. Agrona's {@code AgentRunner} exits silently on an
+ * interrupt, and does not close the agent after an {@link Error}.
  */
 final class AgentThread implements RunningAgent {
-    /** After an error, which may come again at once. */
+    /** Backoff after an error, which may recur immediately. */
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Agent agent;
@@ -33,14 +33,8 @@ final class AgentThread implements RunningAgent {
     }
 
     /**
-     * Starts the agent.
-     *
-     * @param name of the thread
-     * @param agent what it runs
-     * @param idleStrategy what it does when there is nothing to do
-     * @param onError is told on the thread what the agent threw, and that the thread was interrupted by somebody else:
-     *     then the agent is closed next
-     * @return the running agent
+     * Starts the agent. {@code onError} runs on the new thread for each throwable, and for an external interrupt, after
+     * which the agent is closed.
      */
     static AgentThread start(String name, Agent agent, IdleStrategy idleStrategy, Consumer<Throwable> onError) {
         AgentThread started = new AgentThread(name, agent, idleStrategy, onError);
@@ -51,13 +45,13 @@ final class AgentThread implements RunningAgent {
     private void run() {
         try {
             agent.onStart();
-            // The interrupt is taken, so that closing the agent does not meet it.
+            // Clear the interrupt so that it does not affect onClose().
             while (!Thread.interrupted() && !isStopped) {
                 cycle();
             }
             if (!isStopped) {
                 onError.accept(new IllegalStateException(
-                        "a thread of the broker was interrupted by somebody else: thread=" + thread.getName()));
+                        "a broker thread was interrupted externally: thread=" + thread.getName()));
             }
         } catch (Throwable thrown) {
             onError.accept(thrown);
@@ -88,7 +82,7 @@ final class AgentThread implements RunningAgent {
         return !thread.isAlive();
     }
 
-    /** Ends the agent and waits for its thread; one that does not end in time is interrupted once. */
+    /** Stops the agent and joins its thread, interrupting it once after the timeout. */
     @Override
     public void stop(Duration timeout) {
         isStopped = true;
@@ -99,7 +93,7 @@ final class AgentThread implements RunningAgent {
         }
         if (thread.isAlive()) {
             throw new IllegalStateException(
-                    "thread did not end: thread=" + thread.getName() + ", waited=" + timeout.multipliedBy(2));
+                    "thread did not stop: thread=" + thread.getName() + ", waited=" + timeout.multipliedBy(2));
         }
     }
 }

@@ -12,43 +12,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One broker of a cluster, running inside this JVM: it keeps replicas of partitions in its data folder, serves them on
- * its port, and takes part in the election of the controller.
+ * A broker embedded in this JVM. It stores partition replicas in its data directory, serves them on its port, and takes
+ * part in the controller election.
  *
- * <p><b>Threading:</b> any thread. {@link #close} must not be called from a callback of the coordination client that
+ * <p><b>Threading:</b> thread-safe. {@link #close} must not be called from a callback of the coordination client that
  * was passed in.
  *
- * <p><b>Interrupts:</b> an interrupted {@code start} releases what it has opened and throws
- * {@link BrokerStartException}. All other methods run to completion. The interrupt flag is always kept.
+ * <p><b>Interrupts:</b> an interrupted {@code start} releases what it has opened and throws {@link
+ * BrokerStartException}. All other methods run to completion. The interrupt flag is always kept.
  */
 public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final Duration LISTENER_WAIT = Duration.ofSeconds(2);
 
     private final BrokerConfig config;
-    private final BrokerLifecycle parts;
+    private final BrokerLifecycle lifecycle;
     private final int port;
     private final EmbeddedClients clients;
     private final BrokerMonitor monitor;
     private final Object closeLock = new Object();
     private boolean isClosed;
 
-    private Broker(BrokerConfig config, BrokerLifecycle parts, BrokerMonitor monitor, int port) {
+    private Broker(BrokerConfig config, BrokerLifecycle lifecycle, BrokerMonitor monitor, int port) {
         this.config = config;
-        this.parts = parts;
+        this.lifecycle = lifecycle;
         this.monitor = monitor;
         this.port = port;
-        this.clients = new EmbeddedClients(config, port, parts.lanes());
+        this.clients = new EmbeddedClients(config, port, lifecycle.lanes());
     }
 
     /**
-     * Starts a broker with a coordination client of its own, found by the scheme of {@link BrokerConfig#coordination},
-     * and waits until it is registered and has applied the state of the cluster. With {@code local:} the broker is a
-     * cluster of its own and keeps the metadata in its data directory.
+     * Starts a broker and waits until it has registered and applied the cluster metadata. The broker opens its own
+     * coordination client, selected by the scheme of {@link BrokerConfig#coordination}. With {@code local:} it forms a
+     * single-broker cluster and stores the metadata in its data directory.
      *
-     * @param config how it runs
-     * @return the broker, serving; to be closed by the caller
-     * @throws BrokerStartException if it cannot start; one line says what, where and what to do, and nothing is left
+     * @param config the broker configuration
+     * @return the running broker, to be closed by the caller
+     * @throws BrokerStartException if it cannot start; all its resources are released
      */
     public static Broker start(BrokerConfig config) {
         return launch(config, Optional.empty(), List.of());
@@ -57,10 +57,10 @@ public final class Broker implements AutoCloseable {
     /**
      * Starts a broker with a coordination client that belongs to the caller; it is never closed here.
      *
-     * @param config how it runs; its {@code coordination} is not opened
+     * @param config the broker configuration; its {@code coordination} is not opened
      * @param shared the client, which must stay open longer than the broker
-     * @return the broker, serving; to be closed by the caller
-     * @throws BrokerStartException if it cannot start; one line says what, where and what to do, and nothing is left
+     * @return the running broker, to be closed by the caller
+     * @throws BrokerStartException if it cannot start; all its resources are released
      */
     public static Broker start(BrokerConfig config, Coordination shared) {
         return launch(config, Optional.of(shared), List.of());
@@ -69,9 +69,9 @@ public final class Broker implements AutoCloseable {
     /**
      * Starts a broker like {@link #start(BrokerConfig)}, with a listener that also sees the start.
      *
-     * @param config how it runs
+     * @param config the broker configuration
      * @param listener receives {@code STARTING} first; if the start fails, {@code FAILED} and {@code CLOSED} follow
-     * @return the broker, serving; to be closed by the caller
+     * @return the running broker, to be closed by the caller
      * @throws BrokerStartException if it cannot start
      */
     public static Broker start(BrokerConfig config, BrokerListener listener) {
@@ -81,10 +81,10 @@ public final class Broker implements AutoCloseable {
     /**
      * Starts a broker like {@link #start(BrokerConfig, Coordination)}, with a listener that also sees the start.
      *
-     * @param config how it runs; its {@code coordination} is not opened
+     * @param config the broker configuration; its {@code coordination} is not opened
      * @param shared the client, which must stay open longer than the broker
      * @param listener receives {@code STARTING} first; if the start fails, {@code FAILED} and {@code CLOSED} follow
-     * @return the broker, serving; to be closed by the caller
+     * @return the running broker, to be closed by the caller
      * @throws BrokerStartException if it cannot start
      */
     public static Broker start(BrokerConfig config, Coordination shared, BrokerListener listener) {
@@ -93,13 +93,13 @@ public final class Broker implements AutoCloseable {
 
     private static Broker launch(BrokerConfig config, Optional<Coordination> shared, List<BrokerListener> listeners) {
         BrokerMonitor monitor = new BrokerMonitor(config);
-        BrokerLifecycle parts = new BrokerLifecycle(config, monitor);
+        BrokerLifecycle lifecycle = new BrokerLifecycle(config, monitor);
         try {
             listeners.forEach(monitor::addListener);
-            Broker broker = new Broker(config, parts, monitor, parts.start(shared));
+            Broker broker = new Broker(config, lifecycle, monitor, lifecycle.start(shared));
             monitor.started();
             LOG.info(
-                    "broker {} serves: version={}, address={}, dataDirectory={}",
+                    "broker {} started: version={}, address={}, dataDirectory={}",
                     config.brokerId(),
                     version(),
                     broker.address(),
@@ -111,7 +111,7 @@ public final class Broker implements AutoCloseable {
                     : new BrokerStartException(
                             "broker could not start: brokerId=" + config.brokerId() + ": " + thrown, thrown);
             monitor.enterFailed(String.valueOf(failed.getMessage()), failed);
-            parts.close(true);
+            lifecycle.close(true);
             monitor.closed("the start failed");
             monitor.awaitListeners(LISTENER_WAIT);
             throw failed;
@@ -123,20 +123,12 @@ public final class Broker implements AutoCloseable {
         return version == null ? "unpackaged" : version;
     }
 
-    /**
-     * The number of this broker.
-     *
-     * @return its id
-     */
+    /** Returns the broker id. */
     public int brokerId() {
         return config.brokerId();
     }
 
-    /**
-     * Where clients reach this broker.
-     *
-     * @return {@code host:port}, with the real port
-     */
+    /** Returns the advertised {@code host:port}, with the port that was actually bound. */
     public String address() {
         return config.advertisedHost() + ":" + port;
     }
@@ -203,33 +195,29 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Does one duty cycle of a broker that its host runs ({@link ThreadingMode#INVOKER}); never waits. To be called
-     * again and again by the thread that started the broker: while it is not, the broker answers nobody, and others
-     * take over what it leads only when its session has ended. A thread that finds nothing to do may pause for some
-     * hundred microseconds, by which answers then come later.
+     * Runs one non-blocking duty cycle in {@link ThreadingMode#INVOKER} mode. The thread that started the broker must
+     * call this in a loop. Between calls the broker serves no requests, and its partitions fail over only when its
+     * session ends. After an idle cycle the caller may pause for a few hundred microseconds, which adds to latency.
      *
-     * @return count of things done; 0 if there was nothing to do, and always after the close
-     * @throws IllegalStateException if the broker has threads of its own, or another thread started it
+     * @return the work count; 0 if idle or closed
+     * @throws IllegalStateException if the broker uses dedicated threads, or another thread started it
      */
     public int invoke() {
-        return parts.invoke();
+        return lifecycle.invoke();
     }
 
-    /**
-     * What this broker has counted since its start, by name, such as {@code isr.shrinks} or {@code records.appended}.
-     *
-     * @return the counters, a copy
-     */
+    /** Returns a snapshot of the counters since startup, such as {@code isr.shrinks} and {@code records.appended}. */
     public Map<String, Long> counters() {
-        return parts.counters();
+        return lifecycle.counters();
     }
 
     /**
-     * Stops in good order: others take over what this broker leads, and drop it from the ISRs, while it still serves;
-     * then it fails what is pending, gives up the controller's office and its registration, flushes the logs and marks
-     * the folder as cleanly stopped. What nobody can take over within half of {@link BrokerConfig#closeTimeout} is left
-     * as it is. Idempotent; each step is bounded by {@link BrokerConfig#closeTimeout}, also when the coordination
-     * service is away. A broker that its host runs is closed by the thread that started it.
+     * Performs a controlled shutdown. While still serving, the broker transfers its leaderships and leaves the ISRs,
+     * for up to half of {@link BrokerConfig#closeTimeout}. It then fails pending requests, resigns as controller,
+     * deregisters, flushes its logs and writes the clean shutdown marker.
+     *
+     * <p>Idempotent. Each step is bounded by {@link BrokerConfig#closeTimeout}, even if the coordination service is
+     * unreachable. In {@link ThreadingMode#INVOKER} mode, call it from the thread that started the broker.
      *
      * <p>If another thread is already closing the broker, waits for it. Then waits up to two seconds for the listeners
      * to receive {@code CLOSED}, unless it is called by one of them.
@@ -240,22 +228,23 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Stops as if the process had died: connections break, nothing is flushed or marked, and the registration stays
-     * until its session ends. With a coordination client of the caller that is when the caller ends the session or the
-     * client; a client of the broker's own is closed here, and the session with it. For tests and demonstrations.
-     * Idempotent.
+     * Simulates a crash, for tests and demos: drops the connections, flushes nothing and writes no clean shutdown
+     * marker. Idempotent.
+     *
+     * <p>The broker stays registered until its session ends. This method closes the broker's own coordination client,
+     * and the session with it. With a shared client, the caller must close the session or the client.
      */
     public void abort() {
         stop(false);
     }
 
     private void stop(boolean isClean) {
-        parts.requireCloser();
+        lifecycle.requireCloser();
         clients.close();
         synchronized (closeLock) {
             if (!isClosed) {
                 isClosed = true;
-                parts.close(isClean);
+                lifecycle.close(isClean);
                 String outcome = isClean ? "is closed" : "was aborted";
                 monitor.closed("the broker " + outcome);
                 LOG.info("broker {} {}", config.brokerId(), outcome);

@@ -3,598 +3,345 @@ package io.tidemark.broker;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
-import io.tidemark.partition.LagLimit;
-import io.tidemark.wire.PartitionLanes;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import java.util.HashMap;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
 
 /**
- * How a broker runs. Immutable; made by {@link #builder} or from {@link #from properties}.
+ * The immutable configuration of a {@link Broker}. Create one with {@link #builder} or {@link #from}. The methods of
+ * {@link Builder} document each setting's range, default and properties key.
  *
- * @param brokerId the number by which the cluster knows this broker, 0 to 2147483647; unique in the cluster
- * @param dataDirectory the folder of the logs; belongs to this broker alone, and is created if it is missing
- * @param coordination URI of the coordination service, such as {@code zk://h1:2181,h2:2181/chroot} or {@code local:}
- * @param coordinationSecurity who the broker is at the coordination service, and how it encrypts; nobody and not at all
- *     unless set
- * @param host the address to listen on; {@code 127.0.0.1} unless set
- * @param advertisedHost the address under which others reach this broker; {@code host} unless set
- * @param port the port to listen on, 0 to 65535; 0 (the default) takes any free one
- * @param lanes among how many lanes the partitions are spread, 1 to 64; unless set one for every four processors, at
- *     least 1 and at most 8. A lane is a thread with connections and partitions of its own; all are reached at
- *     {@code port}
- * @param rack the failure zone of this machine, at most 255 characters; empty (the default) when there are none
- * @param sessionTtl how long the cluster waits for a silent broker before others take over, 200 ms to 10 min; 6 s
- *     unless set; the coordination service may raise or lower it
- * @param replicaLagMax how long a follower may stay behind before it leaves the in-sync replicas, 1 s to 1 h and at
- *     least {@code sessionTtl}; 10 s unless set
- * @param replicaLagMaxRecords how many records a follower may be behind, without coming nearer for a tenth of {@code
- *     replicaLagMax}, before it leaves the in-sync replicas, 1 or more; no limit unless set. Kafka 0.8 had {@link
- *     #KAFKA_08_LAG_RECORDS}
- * @param onCoordinationLoss what becomes of the partitions that this broker leads while it cannot reach the
- *     coordination service; {@link OnCoordinationLoss#STOP} unless set
- * @param minIsr the fewest in-sync replicas that a new topic demands when its creator says nothing, 1 to 100; 2 unless
- *     set
- * @param deleteTopicEnable whether topics may be deleted; true unless set; when false a deletion is refused, also one
- *     that is asked for below {@code /admin/delete_topics}; read by the controller
- * @param segmentBytes size of a log segment, 4 KiB to 2147418112 bytes; 1 GiB unless set
- * @param indexIntervalBytes bytes of log between two index entries, 1 to 1 GiB; 4096 unless set
- * @param batchBytesMax largest record batch that is accepted, 1 KiB to 15 MiB and at most {@code segmentBytes}; 1 MiB
- *     unless set
- * @param timestamps whose time the records have; the producer's unless set
- * @param retentionAge how long records are kept, 0 or more; 168 h unless set; {@link LogConfig#FOREVER} keeps them
- * @param retentionBytes how many bytes of a partition are kept at least when there are more, 0 or more; no limit unless
- *     set
- * @param dataBytesMax most bytes of all logs of this broker; above it the oldest segments go, 0 or more; no limit
- *     unless set
- * @param reserveBytes free space of the disk that is left alone: appends that would take from it are refused, 0 or
- *     more; a twentieth of the disk and at most 1 GiB unless set
- * @param scrubInterval time in which all closed segments are read again to find what the disk has damaged, 0 (never) to
- *     365 days; 7 days unless set
- * @param flushInterval after how long what was appended is forced to the disk, 1 ms or more; left to the system unless
- *     set
- * @param recoveryThreads how many logs that were not cleanly closed are recovered at once when the broker starts, 1 to
- *     64; 4 unless set
- * @param threading who runs the broker; its own threads unless set
- * @param startTimeout how long a start may take, 1 s to 1 h; 60 s unless set; recovering logs does not count
- * @param closeTimeout how long a close waits for each of its steps, 100 ms to 10 min; 10 s unless set
- * @param controller how the broker decides while it is the controller
+ * @param values an opaque holder, so that settings can be added without changing a constructor
  */
-public record BrokerConfig(
-        int brokerId,
-        Path dataDirectory,
-        String coordination,
-        CoordinationSecurity coordinationSecurity,
-        String host,
-        String advertisedHost,
-        int port,
-        int lanes,
-        String rack,
-        Duration sessionTtl,
-        Duration replicaLagMax,
-        long replicaLagMaxRecords,
-        OnCoordinationLoss onCoordinationLoss,
-        int minIsr,
-        boolean deleteTopicEnable,
-        int segmentBytes,
-        int indexIntervalBytes,
-        int batchBytesMax,
-        TimestampConfig timestamps,
-        Duration retentionAge,
-        long retentionBytes,
-        long dataBytesMax,
-        long reserveBytes,
-        Duration scrubInterval,
-        Duration flushInterval,
-        int recoveryThreads,
-        ThreadingMode threading,
-        Duration startTimeout,
-        Duration closeTimeout,
-        ControllerConfig controller) {
-    /** What Kafka 0.8 had for {@code replicaLagMaxRecords}; here bursts of more throw no follower out. */
+public record BrokerConfig(BrokerConfig.Values values) {
+    /** Kafka 0.8's default for {@link #replicaLagMaxRecords}. Here, a larger burst alone does not shrink the ISR. */
     public static final long KAFKA_08_LAG_RECORDS = 4000;
 
     /**
-     * Checks the values.
+     * Creates a configuration from these values, with defaults for any other setting. Prefer {@link #builder}.
      *
-     * @param brokerId the number of the broker
-     * @param dataDirectory the folder of the logs
-     * @param coordination URI of the coordination service
-     * @param coordinationSecurity who the broker is there, and how it encrypts
-     * @param host the address to listen on
-     * @param advertisedHost the address for others
-     * @param port the port to listen on
-     * @param lanes among how many lanes the partitions are spread
-     * @param rack the failure zone
-     * @param sessionTtl how long a silent broker is waited for
-     * @param replicaLagMax how long a follower may stay behind
-     * @param replicaLagMaxRecords how many records it may be behind
-     * @param onCoordinationLoss what becomes of the partitions while there is no coordination service
-     * @param minIsr the fewest in-sync replicas of a new topic
-     * @param deleteTopicEnable whether topics may be deleted
-     * @param segmentBytes size of a segment
-     * @param indexIntervalBytes bytes of log between two index entries
-     * @param batchBytesMax largest record batch
-     * @param timestamps whose time the records have
-     * @param retentionAge how long records are kept
-     * @param retentionBytes how many bytes of a partition are kept
-     * @param dataBytesMax most bytes of all logs
-     * @param reserveBytes free space that is left alone
-     * @param scrubInterval time in which all closed segments are read again
-     * @param flushInterval after how long what was appended is forced
-     * @param recoveryThreads how many logs are recovered at once
-     * @param threading who runs the broker
-     * @param startTimeout how long a start may take
-     * @param closeTimeout how long each step of a close may take
-     * @param controller how the broker decides while it is the controller
-     * @throws IllegalArgumentException if values are out of range or do not fit together; the message lists all of them
+     * @throws IllegalArgumentException listing every invalid or conflicting value
+     */
+    public BrokerConfig(int brokerId, Path dataDirectory, String coordination, CoordinationSecurity coordinationSecurity, String host, String advertisedHost, int port, int lanes, String rack, Duration sessionTtl, Duration replicaLagMax, long replicaLagMaxRecords, OnCoordinationLoss onCoordinationLoss, int minIsr, boolean deleteTopicEnable, int segmentBytes, int indexIntervalBytes, int batchBytesMax, TimestampConfig timestamps, Duration retentionAge, long retentionBytes, long dataBytesMax, long reserveBytes, Duration scrubInterval, Duration flushInterval, int recoveryThreads, ThreadingMode threading, Duration startTimeout, Duration closeTimeout, ControllerConfig controller) {
+        this(new Values(builder().brokerId(brokerId).dataDirectory(dataDirectory).coordination(coordination).coordinationSecurity(coordinationSecurity).host(host).advertisedHost(advertisedHost).port(port).lanes(lanes).rack(rack).sessionTtl(sessionTtl).replicaLagMax(replicaLagMax).replicaLagMaxRecords(replicaLagMaxRecords).onCoordinationLoss(onCoordinationLoss).minIsr(minIsr).deleteTopicEnable(deleteTopicEnable).segmentBytes(segmentBytes).indexIntervalBytes(indexIntervalBytes).batchBytesMax(batchBytesMax).timestamps(defaults -> timestamps).retentionAge(retentionAge).retentionBytes(retentionBytes).dataBytesMax(dataBytesMax).reserveBytes(reserveBytes).scrubInterval(scrubInterval).flushInterval(flushInterval).recoveryThreads(recoveryThreads).threading(threading).startTimeout(startTimeout).closeTimeout(closeTimeout).controller(defaults -> controller).values));
+    }
+
+    /**
+     * Creates a configuration from the values of another. Prefer {@link #builder}.
+     *
+     * @throws IllegalArgumentException listing every invalid or conflicting value
      */
     public BrokerConfig {
-        Objects.requireNonNull(dataDirectory, "dataDirectory");
-        Objects.requireNonNull(coordinationSecurity, "coordinationSecurity");
-        Objects.requireNonNull(onCoordinationLoss, "onCoordinationLoss");
-        Objects.requireNonNull(threading, "threading");
         ConfigProblems problems = new ConfigProblems();
-        problems.checkRange("brokerId", brokerId, 0, Integer.MAX_VALUE);
-        if (dataDirectory.toString().isEmpty()) {
-            problems.add("dataDirectory must be set");
-        }
-        problems.checkCoordination(coordination);
-        problems.checkHosts(host, advertisedHost);
-        problems.checkRange("port", port, 0, 65535);
-        problems.checkRange("lanes", lanes, 1, PartitionLanes.LANES_MAX);
-        problems.checkRack(rack);
-        problems.checkPauses(sessionTtl, replicaLagMax);
-        problems.checkRange("replicaLagMaxRecords", replicaLagMaxRecords, 1, LagLimit.NO_LIMIT);
-        problems.checkRange("minIsr", minIsr, 1, 100);
-        problems.checkSegments(segmentBytes, indexIntervalBytes, batchBytesMax);
-        timestamps.check(problems);
-        problems.checkRetention(retentionAge, retentionBytes, dataBytesMax);
-        problems.checkUpkeep(reserveBytes, scrubInterval, flushInterval, recoveryThreads);
-        problems.checkDuration("startTimeout", startTimeout, Duration.ofSeconds(1), Duration.ofHours(1));
-        problems.checkDuration("closeTimeout", closeTimeout, Duration.ofMillis(100), Duration.ofMinutes(10));
-        controller.check(problems);
+        for (BrokerSetting<?> setting : BrokerSetting.all()) { setting.check(values.byName, problems); }
+        problems.checkRules(values.byName);
         problems.throwIfAny();
     }
 
-    /**
-     * Begins a configuration.
-     *
-     * @return a builder with the defaults
-     */
-    public static Builder builder() {
-        return new Builder();
-    }
+    /** Returns a builder with default values. */
+    public static Builder builder() { return new Builder(); }
 
     /**
-     * Makes a configuration from text, as it stands in a file. Keys: {@code broker.id}, {@code data.directory},
-     * {@code coordination}, those of {@link CoordinationSecurity#from} with {@code coordination.} before them (such as
-     * {@code coordination.credentials.file} and {@code coordination.tls.trust.file}), {@code host},
-     * {@code advertised.host}, {@code port}, {@code lanes}, {@code rack}, {@code session.ttl.ms},
-     * {@code replica.lag.max.ms}, {@code replica.lag.max.records} (-1 for no limit),
-     * {@code on.coordination.loss} (STOP or CONTINUE_ACKS_ALL), {@code min.isr}, {@code delete.topic.enable},
-     * {@code segment.bytes}, {@code index.interval.bytes}, {@code batch.bytes.max},
-     * {@code timestamp.type} (CREATE_TIME or APPEND_TIME), {@code timestamp.difference.max.ms} (-1 for no limit),
-     * {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code data.bytes.max},
-     * {@code reserve.bytes}, {@code scrub.interval.ms}, {@code flush.interval.ms}, {@code recovery.threads},
-     * {@code start.timeout.ms}, {@code close.timeout.ms}, {@code auto.leader.rebalance.enable},
-     * {@code leader.imbalance.percent}, {@code leader.rebalance.interval.ms}, {@code leader.election.wait.time.ms}.
+     * Parses a configuration from properties.
      *
-     * @param properties the values by key; absent ones have their defaults
+     * @param properties values for the keys documented in {@link Builder}; absent keys keep their defaults
      * @return the configuration
-     * @throws IllegalArgumentException if a key is unknown, a value is not a number, values are out of range, or the
-     *     file of the credentials cannot be used; the message lists all of them
+     * @throws IllegalArgumentException listing the unknown keys and invalid values, or if the credentials file is
+     *     unusable
      */
-    public static BrokerConfig from(Properties properties) {
-        return BrokerProperties.parse(properties).build();
+    public static BrokerConfig from(Properties properties) { return BrokerProperties.parse(properties).build(); }
+
+    /** Returns the broker id. */
+    public int brokerId() { return BrokerSetting.BROKER_ID.get(values.byName); }
+
+    /** Returns the directory that holds the logs. */
+    public Path dataDirectory() { return BrokerSetting.DATA_DIRECTORY.get(values.byName); }
+
+    /** Returns the URI of the coordination service. */
+    public String coordination() { return BrokerSetting.COORDINATION.get(values.byName); }
+
+    /** Returns the credentials and TLS settings for the coordination service. */
+    public CoordinationSecurity coordinationSecurity() { return BrokerSetting.COORDINATION_SECURITY.get(values.byName); }
+
+    /** Returns the address to listen on. */
+    public String host() { return BrokerSetting.HOST.get(values.byName); }
+
+    /** Returns the address that clients and other brokers connect to. */
+    public String advertisedHost() { return BrokerSetting.ADVERTISED_HOST.get(values.byName); }
+
+    /** Returns the port to listen on. */
+    public int port() { return BrokerSetting.PORT.get(values.byName); }
+
+    /** Returns the number of lanes. */
+    public int lanes() { return BrokerSetting.LANES.get(values.byName); }
+
+    /** Returns the broker's rack or failure zone. */
+    public String rack() { return BrokerSetting.RACK.get(values.byName); }
+
+    /** Returns the session timeout after which an unresponsive broker's partitions fail over. */
+    public Duration sessionTtl() { return BrokerSetting.SESSION_TTL.get(values.byName); }
+
+    /** Returns how long a follower may lag before it is removed from the ISR. */
+    public Duration replicaLagMax() { return BrokerSetting.REPLICA_LAG_MAX.get(values.byName); }
+
+    /** Returns how many records a follower may lag before it is removed from the ISR. */
+    public long replicaLagMaxRecords() { return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName); }
+
+    /** Returns the behaviour of leaders while the coordination service is unreachable. */
+    public OnCoordinationLoss onCoordinationLoss() { return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName); }
+
+    /** Returns the default min ISR of new topics. */
+    public int minIsr() { return BrokerSetting.MIN_ISR.get(values.byName); }
+
+    /** Returns whether topics may be deleted. */
+    public boolean deleteTopicEnable() { return BrokerSetting.DELETE_TOPIC_ENABLE.get(values.byName); }
+
+    /** Returns the size of a log segment. */
+    public int segmentBytes() { return BrokerSetting.SEGMENT_BYTES.get(values.byName); }
+
+    /** Returns the number of log bytes between index entries. */
+    public int indexIntervalBytes() { return BrokerSetting.INDEX_INTERVAL_BYTES.get(values.byName); }
+
+    /** Returns the maximum size of a record batch. */
+    public int batchBytesMax() { return BrokerSetting.BATCH_BYTES_MAX.get(values.byName); }
+
+    /** Returns the record timestamp settings. */
+    public TimestampConfig timestamps() { return BrokerSetting.TIMESTAMPS.get(values.byName); }
+
+    /** Returns how long records are retained. */
+    public Duration retentionAge() { return BrokerSetting.RETENTION_AGE.get(values.byName); }
+
+    /** Returns the bytes per partition that size-based retention keeps at least. */
+    public long retentionBytes() { return BrokerSetting.RETENTION_BYTES.get(values.byName); }
+
+    /** Returns the total size of all logs above which the oldest segments are deleted. */
+    public long dataBytesMax() { return BrokerSetting.DATA_BYTES_MAX.get(values.byName); }
+
+    /** Returns the free disk space to reserve. */
+    public long reserveBytes() { return BrokerSetting.RESERVE_BYTES.get(values.byName); }
+
+    /** Returns the period in which all closed segments are checked for corruption. */
+    public Duration scrubInterval() { return BrokerSetting.SCRUB_INTERVAL.get(values.byName); }
+
+    /** Returns the time after which appended records are fsynced. */
+    public Duration flushInterval() { return BrokerSetting.FLUSH_INTERVAL.get(values.byName); }
+
+    /** Returns the number of logs recovered in parallel after an unclean shutdown. */
+    public int recoveryThreads() { return BrokerSetting.RECOVERY_THREADS.get(values.byName); }
+
+    /** Returns the threading mode. */
+    public ThreadingMode threading() { return BrokerSetting.THREADING.get(values.byName); }
+
+    /** Returns the startup timeout, which excludes log recovery. */
+    public Duration startTimeout() { return BrokerSetting.START_TIMEOUT.get(values.byName); }
+
+    /** Returns the timeout of each shutdown step. */
+    public Duration closeTimeout() { return BrokerSetting.CLOSE_TIMEOUT.get(values.byName); }
+
+    /** Returns the controller settings. */
+    public ControllerConfig controller() { return BrokerSetting.CONTROLLER.get(values.byName); }
+
+
+    @Override
+    public String toString() { return BrokerSetting.all().stream().map(setting -> setting.name() + "=" + setting.get(values.byName)).collect(Collectors.joining(", ", "BrokerConfig[", "]")); }
+
+    /** The immutable values of all settings. Read them through the accessors of {@link BrokerConfig}. */
+    public static final class Values {
+        private final Map<String, Object> byName;
+
+        private Values(Map<String, Object> byName) { this.byName = new HashMap<>(byName); }
+
+        @Override
+        public boolean equals(@Nullable Object other) { return other instanceof Values that && byName.equals(that.byName); }
+
+        @Override
+        public int hashCode() { return byName.hashCode(); }
     }
 
-    /** Collects the values. Not thread-safe. */
+    /** Builds a {@link BrokerConfig}. Not thread-safe. */
     public static final class Builder {
-        private int brokerId = -1;
-        private Path dataDirectory = Path.of("");
-        private String coordination = "";
-        private CoordinationSecurity coordinationSecurity = CoordinationSecurity.none();
-        private String host = "127.0.0.1";
-        private String advertisedHost = "";
-        private int port;
-        private int lanes = SystemSeams.lanesByProcessors();
-        private String rack = "";
-        private Duration sessionTtl = Duration.ofSeconds(6);
-        private Duration replicaLagMax = Duration.ofSeconds(10);
-        private long replicaLagMaxRecords = LagLimit.NO_LIMIT;
-        private OnCoordinationLoss onCoordinationLoss = OnCoordinationLoss.STOP;
-        private int minIsr = 2;
-        private boolean deleteTopicEnable = true;
-        private int segmentBytes = 1 << 30;
-        private int indexIntervalBytes = 4096;
-        private int batchBytesMax = 1 << 20;
-        private TimestampConfig timestamps = TimestampConfig.DEFAULT;
-        private Duration retentionAge = Duration.ofDays(7);
-        private long retentionBytes = LogConfig.UNLIMITED;
-        private long dataBytesMax = LogConfig.UNLIMITED;
-        private long reserveBytes = LogStoreConfig.RESERVE_BY_DISK;
-        private Duration scrubInterval = Duration.ofDays(7);
-        private Duration flushInterval = LogConfig.FOREVER;
-        private int recoveryThreads = 4;
-        private ThreadingMode threading = ThreadingMode.DEDICATED;
-        private Duration startTimeout = Duration.ofSeconds(60);
-        private Duration closeTimeout = Duration.ofSeconds(10);
-        private ControllerConfig controller = ControllerConfig.DEFAULT;
+        private final Map<String, Object> values = new HashMap<>();
 
-        private Builder() {}
+        private Builder() { BrokerSetting.all().forEach(setting -> values.put(setting.name(), setting.defaultValue())); }
+
+        <T> Builder set(BrokerSetting<T> setting, T value) { values.put(setting.name(), value); return this; }
+
+        /** Sets the broker id. Required; 0 or more, and unique in the cluster. Key: {@code broker.id}. */
+        public Builder brokerId(int value) { return set(BrokerSetting.BROKER_ID, value); }
 
         /**
-         * Sets the number of this broker. Has no default.
-         *
-         * @param value 0 to 2147483647, unique in the cluster
-         * @return this
+         * Sets the directory that holds the logs. Required. It is created if missing and must not be shared with
+         * another broker. Key: {@code data.directory}.
          */
-        public Builder brokerId(int value) {
-            brokerId = value;
-            return this;
-        }
+        public Builder dataDirectory(Path value) { return set(BrokerSetting.DATA_DIRECTORY, value); }
 
         /**
-         * Sets the folder of the logs. Has no default.
-         *
-         * @param value a folder for this broker alone
-         * @return this
+         * Sets the URI of the coordination service. Required; for example {@code zk://h1:2181,h2:2181/chroot} or {@code
+         * local:}. Key: {@code coordination}.
          */
-        public Builder dataDirectory(Path value) {
-            dataDirectory = value;
-            return this;
-        }
+        public Builder coordination(String value) { return set(BrokerSetting.COORDINATION, value); }
 
         /**
-         * Sets the coordination service. Has no default.
-         *
-         * @param value its URI
-         * @return this
+         * Sets the credentials and TLS settings for the coordination service. Default: neither. The keys are those of
+         * {@link CoordinationSecurity#from} with the prefix {@code coordination.}, such as {@code
+         * coordination.credentials.file}.
          */
-        public Builder coordination(String value) {
-            coordination = value;
-            return this;
-        }
+        public Builder coordinationSecurity(CoordinationSecurity value) { return set(BrokerSetting.COORDINATION_SECURITY, value); }
+
+        /** Sets the address to listen on. Default {@code 127.0.0.1}. Key: {@code host}. */
+        public Builder host(String value) { return set(BrokerSetting.HOST, value); }
 
         /**
-         * Sets who the broker is at the coordination service, and how it encrypts.
-         *
-         * @param value credentials and certificates
-         * @return this
+         * Sets the address that clients and other brokers connect to. Defaults to {@code host}; required if that is a
+         * wildcard. Key: {@code advertised.host}.
          */
-        public Builder coordinationSecurity(CoordinationSecurity value) {
-            coordinationSecurity = value;
-            return this;
-        }
+        public Builder advertisedHost(String value) { return set(BrokerSetting.ADVERTISED_HOST, value); }
+
+        /** Sets the port to listen on. 0 to 65535; the default, 0, selects a free port. Key: {@code port}. */
+        public Builder port(int value) { return set(BrokerSetting.PORT, value); }
 
         /**
-         * Sets the address to listen on.
-         *
-         * @param value a name or an address of this machine
-         * @return this
+         * Sets the number of lanes. A lane is a thread with its own partitions and connections; all lanes share one
+         * port. 1 to 64; the default is one per four processors, from 1 to 8. More lanes than processors only add
+         * overhead. Key: {@code lanes}.
          */
-        public Builder host(String value) {
-            host = value;
-            return this;
-        }
+        public Builder lanes(int value) { return set(BrokerSetting.LANES, value); }
 
         /**
-         * Sets the address under which others reach this broker.
-         *
-         * @param value a name or an address; needed when {@code host} is a wildcard
-         * @return this
+         * Sets the broker's rack or failure zone. At most 255 characters; default empty, for none. Key: {@code rack}.
          */
-        public Builder advertisedHost(String value) {
-            advertisedHost = value;
-            return this;
-        }
+        public Builder rack(String value) { return set(BrokerSetting.RACK, value); }
 
         /**
-         * Sets the port to listen on.
-         *
-         * @param value 0 to 65535; 0 takes any free one
-         * @return this
+         * Sets the session timeout after which an unresponsive broker's partitions fail over. 200 ms to 10 min; default
+         * 6 s. The coordination service may raise or lower it. Key: {@code session.ttl.ms}.
          */
-        public Builder port(int value) {
-            port = value;
-            return this;
-        }
+        public Builder sessionTtl(Duration value) { return set(BrokerSetting.SESSION_TTL, value); }
 
         /**
-         * Sets among how many lanes the partitions are spread.
-         *
-         * @param value 1 to 64; more than there are processors only costs time
-         * @return this
+         * Sets how long a follower may lag before it is removed from the ISR. 1 s to 1 h, and at least {@code
+         * sessionTtl}; default 10 s. Key: {@code replica.lag.max.ms}.
          */
-        public Builder lanes(int value) {
-            lanes = value;
-            return this;
-        }
+        public Builder replicaLagMax(Duration value) { return set(BrokerSetting.REPLICA_LAG_MAX, value); }
 
         /**
-         * Sets the failure zone of this machine.
-         *
-         * @param value its name, or empty
-         * @return this
+         * Sets how many records a follower may lag before it is removed from the ISR. Applies only once the lag has not
+         * decreased for a tenth of {@code replicaLagMax}. 1 or more; default {@link Long#MAX_VALUE}, for no limit. Key:
+         * {@code replica.lag.max.records} (-1 for no limit).
          */
-        public Builder rack(String value) {
-            rack = value;
-            return this;
-        }
+        public Builder replicaLagMaxRecords(long value) { return set(BrokerSetting.REPLICA_LAG_MAX_RECORDS, value); }
 
         /**
-         * Sets how long the cluster waits for a silent broker.
-         *
-         * @param value 200 ms to 10 min
-         * @return this
+         * Sets the behaviour of leaders while the coordination service is unreachable. Default {@link
+         * OnCoordinationLoss#STOP}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
          */
-        public Builder sessionTtl(Duration value) {
-            sessionTtl = value;
-            return this;
-        }
+        public Builder onCoordinationLoss(OnCoordinationLoss value) { return set(BrokerSetting.ON_COORDINATION_LOSS, value); }
+
+        /** Sets the default min ISR of new topics. 1 to 100; default 2. Key: {@code min.isr}. */
+        public Builder minIsr(int value) { return set(BrokerSetting.MIN_ISR, value); }
 
         /**
-         * Sets how long a follower may stay behind.
-         *
-         * @param value 1 s to 1 h, at least the session's time to live
-         * @return this
+         * Sets whether topics may be deleted. Default true. The controller's value applies, also to requests under
+         * {@code /admin/delete_topics}. Key: {@code delete.topic.enable}.
          */
-        public Builder replicaLagMax(Duration value) {
-            replicaLagMax = value;
-            return this;
-        }
+        public Builder deleteTopicEnable(boolean value) { return set(BrokerSetting.DELETE_TOPIC_ENABLE, value); }
+
+        /** Sets the size of a log segment. 4 KiB to 2147418112 bytes; default 1 GiB. Key: {@code segment.bytes}. */
+        public Builder segmentBytes(int value) { return set(BrokerSetting.SEGMENT_BYTES, value); }
 
         /**
-         * Sets how many records a follower may stay behind.
-         *
-         * @param value 1 or more, as {@link BrokerConfig#KAFKA_08_LAG_RECORDS}; {@link Long#MAX_VALUE} for no limit
-         * @return this
+         * Sets the number of log bytes between index entries. 1 byte to 1 GiB; default 4096. Key: {@code
+         * index.interval.bytes}.
          */
-        public Builder replicaLagMaxRecords(long value) {
-            replicaLagMaxRecords = value;
-            return this;
-        }
+        public Builder indexIntervalBytes(int value) { return set(BrokerSetting.INDEX_INTERVAL_BYTES, value); }
 
         /**
-         * Whether topics may be deleted.
-         *
-         * @param value see {@link BrokerConfig}
-         * @return this
+         * Sets the maximum size of a record batch. 1 KiB to 15 MiB, and at most {@code segmentBytes}; default 1 MiB.
+         * Key: {@code batch.bytes.max}.
          */
-        public Builder deleteTopicEnable(boolean value) {
-            deleteTopicEnable = value;
-            return this;
-        }
+        public Builder batchBytesMax(int value) { return set(BrokerSetting.BATCH_BYTES_MAX, value); }
 
         /**
-         * Sets what becomes of the partitions that this broker leads while it cannot reach the coordination service.
-         *
-         * @param value the same on all brokers
-         * @return this
+         * Applies a function to the record timestamp settings. Keys: {@code timestamp.type} and {@code
+         * timestamp.difference.max.ms} (-1 for no limit).
          */
-        public Builder onCoordinationLoss(OnCoordinationLoss value) {
-            onCoordinationLoss = value;
-            return this;
-        }
+        public Builder timestamps(UnaryOperator<TimestampConfig> change) { return set(BrokerSetting.TIMESTAMPS, change.apply(BrokerSetting.TIMESTAMPS.get(values))); }
 
         /**
-         * Sets the fewest in-sync replicas of a new topic whose creator says nothing.
-         *
-         * @param value 1 to 100
-         * @return this
+         * Sets how long records are retained. 0 or more, or {@link LogConfig#FOREVER}; default 7 days. Key: {@code
+         * retention.ms} (-1 for no limit).
          */
-        public Builder minIsr(int value) {
-            minIsr = value;
-            return this;
-        }
+        public Builder retentionAge(Duration value) { return set(BrokerSetting.RETENTION_AGE, value); }
 
         /**
-         * Sets the size of a log segment.
-         *
-         * @param value 4 KiB to 2147418112 bytes
-         * @return this
+         * Sets the bytes per partition that size-based retention keeps at least. 0 or more; default {@link
+         * LogConfig#UNLIMITED}. Key: {@code retention.bytes} (-1 for no limit).
          */
-        public Builder segmentBytes(int value) {
-            segmentBytes = value;
-            return this;
-        }
+        public Builder retentionBytes(long value) { return set(BrokerSetting.RETENTION_BYTES, value); }
 
         /**
-         * Sets the bytes of log between two index entries.
-         *
-         * @param value 1 byte to 1 GiB
-         * @return this
+         * Sets the total size of all logs above which the oldest segments are deleted. 0 or more; default {@link
+         * LogConfig#UNLIMITED}. Key: {@code data.bytes.max} (-1 for no limit).
          */
-        public Builder indexIntervalBytes(int value) {
-            indexIntervalBytes = value;
-            return this;
-        }
+        public Builder dataBytesMax(long value) { return set(BrokerSetting.DATA_BYTES_MAX, value); }
 
         /**
-         * Sets the largest record batch.
-         *
-         * @param value 1 KiB to 15 MiB
-         * @return this
+         * Sets the free disk space to reserve. Appends that would use it are rejected. 0 or more; the default, {@link
+         * LogStoreConfig#RESERVE_BY_DISK}, is 5% of the disk and at most 1 GiB. Key: {@code reserve.bytes}.
          */
-        public Builder batchBytesMax(int value) {
-            batchBytesMax = value;
-            return this;
-        }
+        public Builder reserveBytes(long value) { return set(BrokerSetting.RESERVE_BYTES, value); }
 
         /**
-         * Changes whose time the records have.
-         *
-         * @param change makes the wanted settings of those so far
-         * @return this
+         * Sets the period in which all closed segments are checked for corruption. 0 (disabled) to 365 days; default 7
+         * days. Key: {@code scrub.interval.ms}.
          */
-        public Builder timestamps(UnaryOperator<TimestampConfig> change) {
-            timestamps = change.apply(timestamps);
-            return this;
-        }
+        public Builder scrubInterval(Duration value) { return set(BrokerSetting.SCRUB_INTERVAL, value); }
 
         /**
-         * Sets how long records are kept.
-         *
-         * @param value 0 or more; {@link LogConfig#FOREVER} keeps them
-         * @return this
+         * Sets the time after which appended records are fsynced. 1 ms or more; the default, {@link LogConfig#FOREVER},
+         * leaves flushing to the operating system. Key: {@code flush.interval.ms} (-1 for no limit).
          */
-        public Builder retentionAge(Duration value) {
-            retentionAge = value;
-            return this;
-        }
+        public Builder flushInterval(Duration value) { return set(BrokerSetting.FLUSH_INTERVAL, value); }
 
         /**
-         * Sets how many bytes of a partition are kept at least.
-         *
-         * @param value 0 or more; {@link LogConfig#UNLIMITED} for no limit
-         * @return this
+         * Sets the number of logs recovered in parallel after an unclean shutdown. 1 to 64; default 4. Key: {@code
+         * recovery.threads}.
          */
-        public Builder retentionBytes(long value) {
-            retentionBytes = value;
-            return this;
-        }
+        public Builder recoveryThreads(int value) { return set(BrokerSetting.RECOVERY_THREADS, value); }
+
+        /** Sets the threading mode. Default {@link ThreadingMode#DEDICATED}. */
+        public Builder threading(ThreadingMode value) { return set(BrokerSetting.THREADING, value); }
 
         /**
-         * Sets the most bytes of all logs of this broker.
-         *
-         * @param value 0 or more; {@link LogConfig#UNLIMITED} for no limit
-         * @return this
+         * Sets the startup timeout, which excludes log recovery. 1 s to 1 h; default 60 s. Key: {@code
+         * start.timeout.ms}.
          */
-        public Builder dataBytesMax(long value) {
-            dataBytesMax = value;
-            return this;
-        }
+        public Builder startTimeout(Duration value) { return set(BrokerSetting.START_TIMEOUT, value); }
+
+        /** Sets the timeout of each shutdown step. 100 ms to 10 min; default 10 s. Key: {@code close.timeout.ms}. */
+        public Builder closeTimeout(Duration value) { return set(BrokerSetting.CLOSE_TIMEOUT, value); }
 
         /**
-         * Sets the free space of the disk that is left alone.
-         *
-         * @param value 0 or more; {@link LogStoreConfig#RESERVE_BY_DISK} to derive it from the disk
-         * @return this
+         * Applies a function to the controller settings. Keys: {@code auto.leader.rebalance.enable}, {@code
+         * leader.imbalance.percent}, {@code leader.rebalance.interval.ms} and {@code leader.election.wait.time.ms}.
          */
-        public Builder reserveBytes(long value) {
-            reserveBytes = value;
-            return this;
-        }
+        public Builder controller(UnaryOperator<ControllerConfig> change) { return set(BrokerSetting.CONTROLLER, change.apply(BrokerSetting.CONTROLLER.get(values))); }
 
         /**
-         * Sets the time in which all closed segments are read again.
+         * Validates the values and returns the configuration. Does no I/O.
          *
-         * @param value 0 to 365 days; 0 switches it off
-         * @return this
-         */
-        public Builder scrubInterval(Duration value) {
-            scrubInterval = value;
-            return this;
-        }
-
-        /**
-         * Sets after how long what was appended is forced to the disk.
-         *
-         * @param value 1 ms or more; {@link LogConfig#FOREVER} leaves it to the system
-         * @return this
-         */
-        public Builder flushInterval(Duration value) {
-            flushInterval = value;
-            return this;
-        }
-
-        /**
-         * Sets how many logs are recovered at once when the broker starts.
-         *
-         * @param value 1 to 64
-         * @return this
-         */
-        public Builder recoveryThreads(int value) {
-            recoveryThreads = value;
-            return this;
-        }
-
-        /**
-         * Sets who runs the broker.
-         *
-         * @param value {@link ThreadingMode#INVOKER} for a host that calls {@link Broker#invoke} again and again
-         * @return this
-         */
-        public Builder threading(ThreadingMode value) {
-            threading = value;
-            return this;
-        }
-
-        /**
-         * Sets how long a start may take.
-         *
-         * @param value 1 s to 1 h
-         * @return this
-         */
-        public Builder startTimeout(Duration value) {
-            startTimeout = value;
-            return this;
-        }
-
-        /**
-         * Sets how long a close waits for each of its steps.
-         *
-         * @param value 100 ms to 10 min
-         * @return this
-         */
-        public Builder closeTimeout(Duration value) {
-            closeTimeout = value;
-            return this;
-        }
-
-        /**
-         * Changes how the broker decides while it is the controller.
-         *
-         * @param change makes the wanted settings of those so far
-         * @return this
-         */
-        public Builder controller(UnaryOperator<ControllerConfig> change) {
-            controller = change.apply(controller);
-            return this;
-        }
-
-        /**
-         * Checks the values and makes the configuration. Touches no disk and no network.
-         *
-         * @return the configuration
-         * @throws IllegalArgumentException if values are missing, out of range or do not fit together; the message
-         *     lists all of them
+         * @throws IllegalArgumentException listing every missing, invalid or conflicting value
          */
         public BrokerConfig build() {
-            return new BrokerConfig(
-                    brokerId,
-                    dataDirectory,
-                    coordination,
-                    coordinationSecurity,
-                    host,
-                    advertisedHost.isEmpty() ? host : advertisedHost,
-                    port,
-                    lanes,
-                    rack,
-                    sessionTtl,
-                    replicaLagMax,
-                    replicaLagMaxRecords,
-                    onCoordinationLoss,
-                    minIsr,
-                    deleteTopicEnable,
-                    segmentBytes,
-                    indexIntervalBytes,
-                    batchBytesMax,
-                    timestamps,
-                    retentionAge,
-                    retentionBytes,
-                    dataBytesMax,
-                    reserveBytes,
-                    scrubInterval,
-                    flushInterval,
-                    recoveryThreads,
-                    threading,
-                    startTimeout,
-                    closeTimeout,
-                    controller);
+            Map<String, Object> resolved = new HashMap<>(values);
+            resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", BrokerSetting.HOST.get(values));
+            return new BrokerConfig(new Values(resolved));
         }
     }
 }

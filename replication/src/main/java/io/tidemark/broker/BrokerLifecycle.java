@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The parts of one broker, in the order in which they start; they end in the reverse order, as far as they were
- * started. Used by one thread at a time: the one that starts the broker, then the one that closes it.
+ * Starts a broker's components in order, and stops the started ones in reverse order. Used by one thread at a time: the
+ * starting thread, then the closing thread.
  */
 final class BrokerLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
@@ -52,12 +52,6 @@ final class BrokerLifecycle {
     private @Nullable AgentThread maintenanceThread;
     private final List<AgentThread> syncThreads = new ArrayList<>();
 
-    /**
-     * Begins with nothing started.
-     *
-     * @param config how the broker runs
-     * @param monitor receives changes of state and leadership
-     */
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
         this.monitor = monitor;
         this.config = config;
@@ -65,11 +59,9 @@ final class BrokerLifecycle {
     }
 
     /**
-     * Starts everything, and waits until the broker serves.
+     * Starts all components, waits until the broker is serving, and returns the bound port.
      *
-     * @param shared the coordination client of the caller, if there is one
-     * @return the port that the broker is bound to
-     * @throws BrokerStartException if a part cannot start; what was started is left for {@link #close}
+     * @throws BrokerStartException if a component cannot start; the caller must then call {@link #close}
      */
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
@@ -80,18 +72,18 @@ final class BrokerLifecycle {
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         recoverLogs(opened);
         checkStart();
-        // How long the recovery takes depends on how much was written before; the rest has to come soon.
+        // The timeout excludes recovery, whose duration depends on the amount of data.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
-        BrokerAgents made = new BrokerAgents(config, opened, coordination, seams, monitor);
-        agents = made;
-        startMaintenance(made);
-        ConductorAgent conductor = made.conductor();
-        // The first one accepts connections for all, so that it starts when the others run.
-        for (int lane = made.lanes().size() - 1; lane >= 0; lane--) {
-            startLane(lane, made, deadlineNs);
+        BrokerAgents created = new BrokerAgents(config, opened, coordination, seams, monitor);
+        agents = created;
+        startMaintenance(created);
+        ConductorAgent conductor = created.conductor();
+        // Lane 0 accepts connections for all lanes, so it starts last.
+        for (int lane = created.lanes().size() - 1; lane >= 0; lane--) {
+            startLane(lane, created, deadlineNs);
         }
-        made.attachLanes();
+        created.attachLanes();
         conductorThread = startAgent(
                 threadName("conductor"),
                 conductor,
@@ -103,7 +95,7 @@ final class BrokerLifecycle {
                 thrown -> conductor.fail("the conductor has failed: " + thrown, thrown));
         awaitStarted(conductor, deadlineNs);
         checkStart();
-        return made.lanes().get(0).address().join().getPort();
+        return created.lanes().get(0).address().join().getPort();
     }
 
     /** Ends the start if one of the broker's threads has failed or the caller was interrupted. */
@@ -123,11 +115,6 @@ final class BrokerLifecycle {
         return new BrokerStartException("the start was interrupted: brokerId=" + config.brokerId(), cause);
     }
 
-    /**
-     * What the broker has counted.
-     *
-     * @return values by name, a copy
-     */
     Map<String, Long> counters() {
         BrokerAgents current = agents;
         return current == null ? Map.of() : current.counters();
@@ -138,33 +125,23 @@ final class BrokerLifecycle {
         return current == null ? List.of() : current.lanes();
     }
 
-    /**
-     * Does one duty cycle of what the host runs.
-     *
-     * @return count of things done
-     * @throws IllegalStateException if the broker has threads of its own, or another thread started it
-     */
     int invoke() {
         HostInvoker hosted = invoker;
         if (hosted == null) {
-            throw new IllegalStateException("the broker runs by its own threads: brokerId=" + config.brokerId()
+            throw new IllegalStateException("the broker uses dedicated threads: brokerId=" + config.brokerId()
                     + "; set threading to INVOKER to run it yourself");
         }
         return hosted.invoke();
     }
 
-    /**
-     * Refuses a thread that may not end the broker.
-     *
-     * @throws IllegalStateException if the host runs the broker by another thread
-     */
+    /** In invoker mode, throws unless the calling thread started the broker. */
     void requireCloser() {
         if (invoker != null) {
             invoker.requireOwner("closed");
         }
     }
 
-    /** Starts an agent that never waits: on a thread of its own, or as a part of what the host runs. */
+    /** Starts a non-blocking agent on a dedicated thread or on the host's invoker. */
     private RunningAgent startAgent(String name, Agent agent, IdleStrategy idle, Consumer<Throwable> onError) {
         HostInvoker hosted = invoker;
         return hosted == null
@@ -190,18 +167,18 @@ final class BrokerLifecycle {
     }
 
     /**
-     * Ends everything in good order. A step that fails is reported, and the others still run. Ignores interrupts.
+     * Stops all components. A failed step is reported and the remaining steps still run. Ignores interrupts.
      *
-     * @param isClean whether the logs are to be marked as cleanly stopped
+     * @param isClean whether to perform a controlled shutdown and write the clean shutdown marker
      */
     void close(boolean isClean) {
-        BrokerAgents made = agents;
-        if (made != null && isClean && conductorThread != null && !conductorThread.hasEnded()) {
-            step("leave the cluster", made.conductor()::resign);
+        BrokerAgents created = agents;
+        if (created != null && isClean && conductorThread != null && !conductorThread.hasEnded()) {
+            step("leave the cluster", created.conductor()::resign);
         }
         monitor.stopping();
-        if (made != null) {
-            made.lanes().forEach(lane -> step("stop a lane", () -> done(lane.proxy()::stop)));
+        if (created != null) {
+            created.lanes().forEach(lane -> step("stop a lane", () -> done(lane.proxy()::stop)));
         }
         laneThreads.forEach(this::stop);
         syncThreads.forEach(this::stop);
@@ -209,9 +186,9 @@ final class BrokerLifecycle {
         stop(maintenanceThread);
         LogStore opened = store;
         if (opened != null && isClean) {
-            if (made != null && maintenanceThread != null) {
-                step("note the high watermarks", () -> done(made.maintenance()::checkpoint));
-                step("save the replica metadata", () -> done(made.maintenance()::flushReplicaMetadata));
+            if (created != null && maintenanceThread != null) {
+                step("checkpoint the high watermarks", () -> done(created.maintenance()::checkpoint));
+                step("save the replica metadata", () -> done(created.maintenance()::flushReplicaMetadata));
             }
             step("close the logs", () -> done(opened::close));
         } else if (opened != null) {
@@ -248,14 +225,14 @@ final class BrokerLifecycle {
 
     /** The client continues after an exception, such as a callback's timeout. After an Error an event may be lost. */
     private void coordinationThrew(Throwable thrown) {
-        BrokerAgents made = agents;
+        BrokerAgents created = agents;
         String reason = "a thread of the coordination client has failed: " + thrown;
         if (!(thrown instanceof Error)) {
             LOG.warn("broker {} continues after an exception in its coordination client", config.brokerId(), thrown);
-        } else if (made == null) {
+        } else if (created == null) {
             monitor.failed(reason, thrown);
         } else {
-            made.conductor().threadFailed(reason, thrown);
+            created.conductor().threadFailed(reason, thrown);
         }
     }
 
@@ -271,27 +248,27 @@ final class BrokerLifecycle {
         }
     }
 
-    private void startMaintenance(BrokerAgents made) {
+    private void startMaintenance(BrokerAgents created) {
         ThreadParker parker = new ThreadParker();
-        made.maintenance().wakeUp(parker::wakeUp);
+        created.maintenance().wakeUp(parker::wakeUp);
         maintenanceThread = AgentThread.start(
                 threadName("maintenance"),
-                made.maintenance(),
+                created.maintenance(),
                 new ParkIdle(parker::idle),
-                guarded(thrown -> made.conductor().threadFailed("the maintenance thread has failed", thrown)));
+                guarded(thrown -> created.conductor().threadFailed("the maintenance thread has failed", thrown)));
     }
 
-    private void startLane(int number, BrokerAgents made, long deadlineNs) {
-        LaneAgent agent = made.lanes().get(number);
-        ConductorAgent owner = made.conductor();
+    private void startLane(int number, BrokerAgents created, long deadlineNs) {
+        LaneAgent agent = created.lanes().get(number);
+        ConductorAgent owner = created.conductor();
         CompletableFuture<InetSocketAddress> address = agent.address();
         ThreadParker parker = new ThreadParker();
         agent.sync().wakeUp(parker::wakeUp);
-        // Whose force has no answer is never acknowledged again.
+        // A failed sync agent fails the lane: appends that wait for an fsync would never be acknowledged.
         syncThreads.add(AgentThread.start(
                 threadName("sync-" + number), agent.sync(), new ParkIdle(parker::idle), guarded(owner::laneFailed)));
         laneThreads.add(startAgent(threadName("lane-" + number), agent, new LaneIdle(agent), thrown -> {
-            // A lane that cannot listen says so by its address.
+            // A bind failure is reported through the address future.
             if (!address.isCompletedExceptionally()) {
                 owner.laneFailed(thrown);
             }
@@ -337,7 +314,7 @@ final class BrokerLifecycle {
         return BrokerAgents.threadName(config, part);
     }
 
-    /** What a step of the close does; it may end later. */
+    /** A shutdown step, which may complete asynchronously. */
     private interface Step {
         CompletionStage<?> run();
     }
@@ -365,7 +342,7 @@ final class BrokerLifecycle {
         try {
             var unused = get(result, timeoutNs);
         } catch (ExecutionException | TimeoutException failed) {
-            LOG.warn("broker {} could not {} as it closed: {}", config.brokerId(), what, String.valueOf(failed));
+            LOG.warn("broker {} could not {} during shutdown: {}", config.brokerId(), what, String.valueOf(failed));
         }
         return result.isDone();
     }

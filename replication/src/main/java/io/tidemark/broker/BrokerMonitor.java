@@ -32,7 +32,7 @@ final class BrokerMonitor implements ConductorObserver {
     private final Map<PartitionId, PartitionLeadership> leaderships = new LinkedHashMap<>();
 
     private volatile BrokerState state = new BrokerState(Status.STARTING, "the broker is starting", Optional.empty());
-    /** What the state is between the end of the start and a failure or the close. */
+    /** The state to report after startup, until the broker fails or closes. */
     private BrokerState registration = new BrokerState(Status.FENCED, "not registered yet", Optional.empty());
 
     private long incarnation = -1;

@@ -1,27 +1,18 @@
 package io.tidemark.broker;
 
 /**
- * A broker could not start. The message is one line that says what is wrong, where, and what to do; nothing of the
- * broker is left behind.
+ * Thrown when a broker cannot start. The one-line message gives the cause and the remedy. All of the broker's resources
+ * have been released.
  */
 public class BrokerStartException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Makes the exception.
-     *
-     * @param message what is wrong, where, and what to do
-     */
+    /** Creates an exception with a detail message. */
     public BrokerStartException(String message) {
         super(message);
     }
 
-    /**
-     * Makes the exception with its cause.
-     *
-     * @param message what is wrong, where, and what to do
-     * @param cause the failure below it
-     */
+    /** Creates an exception with a detail message and a cause. */
     public BrokerStartException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -6,13 +6,13 @@ import java.util.Optional;
 /**
  * An immutable snapshot of a broker's state.
  *
- * @param status the stage of the broker's life cycle
+ * @param status the stage of the broker's lifecycle
  * @param reason why the broker is in this state, for logs and health pages; the wording may change between releases
  * @param cause the first failure; present when the status is {@code FAILED}, and when it is {@code CLOSED} after a
  *     failure
  */
 public record BrokerState(Status status, String reason, Optional<Throwable> cause) {
-    /** The stages of a broker's life cycle. */
+    /** The stages of a broker's lifecycle. */
     public enum Status {
         /** The broker is recovering its logs and registering. Only a listener given at the start sees this. */
         STARTING,
@@ -29,7 +29,7 @@ public record BrokerState(Status status, String reason, Optional<Throwable> caus
     /**
      * Creates a snapshot.
      *
-     * @param status the stage of the broker's life cycle
+     * @param status the stage of the broker's lifecycle
      * @param reason why the broker is in this state
      * @param cause the first failure, if any
      */
@@ -39,11 +39,7 @@ public record BrokerState(Status status, String reason, Optional<Throwable> caus
         Objects.requireNonNull(cause, "cause");
     }
 
-    /**
-     * Tells whether the broker is registered and serves requests.
-     *
-     * @return true if the status is {@code RUNNING}
-     */
+    /** Returns whether the status is {@code RUNNING}. */
     public boolean isRunning() {
         return status == Status.RUNNING;
     }

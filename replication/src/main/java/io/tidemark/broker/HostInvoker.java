@@ -13,11 +13,11 @@ import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * The agents of a broker that its host runs by {@link Broker#invoke}. Owned by the thread that started the broker,
- * since the agents own sockets.
+ * Runs a broker's agents from {@link Broker#invoke}. Confined to the thread that started the broker, because the agents
+ * own sockets.
  */
 final class HostInvoker {
-    /** How long a start or a close waits between two rounds in which there was nothing to do. */
+    /** The pause after an idle cycle during startup and shutdown. */
     private static final long PAUSE_NS = 100_000L;
 
     private final Thread owner = Thread.currentThread();
@@ -25,24 +25,12 @@ final class HostInvoker {
     private final NanoClock nanoClock;
     private final List<Hosted> agents = new ArrayList<>();
 
-    /**
-     * Runs nothing yet.
-     *
-     * @param brokerId for messages
-     * @param nanoClock the time
-     */
     HostInvoker(int brokerId, NanoClock nanoClock) {
         this.brokerId = brokerId;
         this.nanoClock = nanoClock;
     }
 
-    /**
-     * Starts an agent, which runs in each {@link #invoke} from now on.
-     *
-     * @param agent that never waits
-     * @param onError is told what it threw
-     * @return the running agent
-     */
+    /** Starts a non-blocking agent, which then runs in every {@link #invoke}. */
     RunningAgent start(Agent agent, Consumer<Throwable> onError) {
         Hosted hosted = new Hosted(agent, onError);
         agents.add(hosted);
@@ -50,12 +38,7 @@ final class HostInvoker {
         return hosted;
     }
 
-    /**
-     * Lets each agent do one duty cycle. An interrupt of the host's thread is the host's business: the agents do not
-     * see it, and it is still there afterwards.
-     *
-     * @return count of things done
-     */
+    /** Runs one duty cycle of each agent. Hides the host's interrupt flag from the agents, then restores it. */
     int invoke() {
         requireOwner("invoked");
         boolean isInterrupted = Thread.interrupted();
@@ -72,17 +55,7 @@ final class HostInvoker {
         }
     }
 
-    /**
-     * Runs the agents until something is done that they do.
-     *
-     * @param future to wait for
-     * @param timeoutNs longest wait
-     * @param <T> its result
-     * @return the result
-     * @throws ExecutionException if it failed
-     * @throws TimeoutException if it was not done in time
-     * @throws InterruptedException if the thread is interrupted
-     */
+    /** Runs the agents until the future completes. */
     <T> T await(Future<T> future, long timeoutNs) throws ExecutionException, TimeoutException, InterruptedException {
         long deadlineNs = nanoClock.nanoTime() + timeoutNs;
         while (!future.isDone() && nanoClock.nanoTime() - deadlineNs < 0) {
@@ -96,22 +69,17 @@ final class HostInvoker {
         return future.get(0, TimeUnit.NANOSECONDS);
     }
 
-    /**
-     * Refuses any thread but the owner.
-     *
-     * @param what was tried
-     */
     void requireOwner(String what) {
         if (Thread.currentThread() != owner) {
-            throw new IllegalStateException("a broker that its host runs is started, invoked and closed by one thread:"
+            throw new IllegalStateException("an INVOKER broker must be started, invoked and closed by one thread:"
                     + " brokerId=" + brokerId + ", startedBy=" + owner.getName() + ", " + what + "By="
                     + Thread.currentThread().getName());
         }
     }
 
     /**
-     * One agent. It goes on until it is stopped, whatever it throws; Agrona's {@code AgentInvoker} also ends, without a
-     * word, when the thread is interrupted.
+     * Runs an agent until it is stopped, whatever it throws. Agrona's {@code AgentInvoker} would stop silently on an
+     * interrupt.
      */
     private static final class Hosted implements RunningAgent {
         private final Agent agent;

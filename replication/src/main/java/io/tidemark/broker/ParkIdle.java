@@ -3,15 +3,11 @@ package io.tidemark.broker;
 import java.util.function.IntConsumer;
 import org.agrona.concurrent.IdleStrategy;
 
-/** Lets an agent that had nothing to do wait where only it can be woken. Used by one agent's thread. */
+/** An idle strategy that delegates to an agent's own way of parking. Used by that agent's thread only. */
 final class ParkIdle implements IdleStrategy {
     private final IntConsumer idle;
 
-    /**
-     * Makes the strategy.
-     *
-     * @param idle is given the work count of each duty cycle; waits for a wake-up or a while if it is 0
-     */
+    /** {@code idle} receives each cycle's work count, and parks until a wake-up or timeout if it is 0. */
     ParkIdle(IntConsumer idle) {
         this.idle = idle;
     }

@@ -4,18 +4,13 @@ import java.time.Duration;
 
 /** An agent that was started. */
 interface RunningAgent {
-    /**
-     * Whether it runs no more, for whatever reason.
-     *
-     * @return true for ever after
-     */
+    /** Returns whether the agent has stopped, for any reason. */
     boolean hasEnded();
 
     /**
-     * Ends the agent.
+     * Stops the agent, waiting up to twice the timeout.
      *
-     * @param timeout how long to wait, twice at most
-     * @throws IllegalStateException if it did not end
+     * @throws IllegalStateException if it does not stop
      */
     void stop(Duration timeout);
 }

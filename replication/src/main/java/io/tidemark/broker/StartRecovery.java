@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the logs of a broker that were not cleanly closed, before it registers: several at a time, with a line about
- * the progress once per second at most. A log that cannot be recovered is left as it was; the others go on, and what
- * becomes of its replica is decided when the replica is opened. Used once; the executor's threads enter one at a time.
+ * Recovers uncleanly closed logs in parallel before the broker registers, and logs progress at most once a second. A
+ * log that cannot be recovered is left unchanged and handled when its replica is opened. Single use; the callbacks are
+ * serialized.
  */
 final class StartRecovery implements RecoveryListener {
     private static final Logger LOG = LoggerFactory.getLogger(StartRecovery.class);
@@ -29,12 +29,6 @@ final class StartRecovery implements RecoveryListener {
     private int failed;
     private int total;
 
-    /**
-     * Begins now.
-     *
-     * @param brokerId the broker
-     * @param nanoClock the time
-     */
     StartRecovery(int brokerId, NanoClock nanoClock) {
         this.brokerId = brokerId;
         this.nanoClock = nanoClock;
@@ -42,13 +36,7 @@ final class StartRecovery implements RecoveryListener {
         lastLineNs = beganNs;
     }
 
-    /**
-     * Recovers the logs and waits until all are done.
-     *
-     * @param store the data folder, none of whose logs is open
-     * @param logConfig settings of the logs
-     * @param executor runs a task for each log
-     */
+    /** Recovers the logs and waits for completion. No log of the store may be open. */
     void run(LogStore store, LogConfig logConfig, Executor executor) {
         store.recoverAll(logConfig, executor, this);
         if (total > 0) {
@@ -67,8 +55,8 @@ final class StartRecovery implements RecoveryListener {
         scannedBytes += report.scannedBytes();
         if (report.lostOffsets() > 0) {
             LOG.warn(
-                    "broker {} lacks records of {} that were on its disk, files were lost or cut: logEndOffset={},"
-                            + " lostOffsets={}; no replica of this folder counts as complete until it has caught up",
+                    "broker {} lost flushed records of {} because files are missing or truncated: logEndOffset={},"
+                            + " lostOffsets={}; no replica in this directory counts as complete until it has caught up",
                     brokerId,
                     partition,
                     logEndOffset,
@@ -81,7 +69,7 @@ final class StartRecovery implements RecoveryListener {
     public void failed(TopicPartition partition, StorageException failure, int done, int all) {
         failed++;
         LOG.warn(
-                "broker {} cannot recover the log of {}, and leaves it as it is: {}, cause={}",
+                "broker {} cannot recover the log of {}; it is left unchanged: {}, cause={}",
                 brokerId,
                 partition,
                 String.valueOf(failure.getMessage()),
@@ -95,7 +83,7 @@ final class StartRecovery implements RecoveryListener {
         if (done < all && nowNs - lastLineNs >= LINE_INTERVAL_NS) {
             lastLineNs = nowNs;
             LOG.info(
-                    "broker {} recovers its logs: done={}, total={}, failed={}, scannedBytes={}",
+                    "broker {} is recovering its logs: done={}, total={}, failed={}, scannedBytes={}",
                     brokerId,
                     done,
                     all,

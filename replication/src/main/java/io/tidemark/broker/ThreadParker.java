@@ -6,10 +6,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a thread waits that does the work of the disk. Waits grow while nothing is found to do, since preallocation
- * ahead of a busy
- * writer must come soon, and an idle broker must not use the processor. {@link #wakeUp} any thread; a wake-up before
- * the wait makes it return at once.
+ * Parks a disk I/O thread with exponential backoff: preallocation must keep up with a busy writer, but an idle broker
+ * should use no CPU.
  */
 final class ThreadParker {
     private static final long MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -18,14 +16,9 @@ final class ThreadParker {
     private final AtomicReference<@Nullable Thread> waiter = new AtomicReference<>();
     private long waitNs = MIN_NS;
 
-    /** Nobody waits yet. */
-    ThreadParker() {}
+    
 
-    /**
-     * Takes the result of a duty cycle, and waits if there was nothing to do. One thread only.
-     *
-     * @param workCount what was done
-     */
+    /** Parks if the work count is 0. Called by one thread only. */
     void idle(int workCount) {
         if (workCount > 0) {
             waitNs = MIN_NS;
@@ -36,7 +29,7 @@ final class ThreadParker {
         waitNs = Math.min(MAX_NS, waitNs * 2);
     }
 
-    /** Ends the wait, or the next one. */
+    /** Ends the current or the next wait. Thread-safe. */
     void wakeUp() {
         Thread thread = waiter.get();
         if (thread != null) {

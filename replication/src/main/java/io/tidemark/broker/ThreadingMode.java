@@ -1,14 +1,13 @@
 package io.tidemark.broker;
 
-/** Who runs a broker. */
+/** Selects the threads that run a broker. */
 public enum ThreadingMode {
-    /** Its own threads: one for each lane, one for what it has to do with others. */
+    /** The broker starts one thread per lane and one for the conductor, its control plane. */
     DEDICATED,
 
     /**
-     * The host, by calling {@link Broker#invoke} again and again from one thread. For hosts that have a duty cycle of
-     * their own and want no other thread between it and the broker. What waits for the disk still has threads of the
-     * broker, so that no call ever waits.
+     * The host runs the lanes and the conductor by calling {@link Broker#invoke} in a loop on one thread. This suits
+     * hosts with their own duty cycle. Blocking disk work still runs on broker threads, so the call never blocks.
      */
     INVOKER
 }

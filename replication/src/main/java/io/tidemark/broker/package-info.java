@@ -1,9 +1,9 @@
 /**
- * The public entrance to a broker inside a host program.
+ * The API for embedding a broker in an application.
  *
- * <p>{@link io.tidemark.broker.Broker#start(io.tidemark.broker.BrokerConfig)} starts one from an immutable
- * {@link io.tidemark.broker.BrokerConfig}. A broker owns three threads (lane, conductor, maintenance), one data folder
- * and one port; several of them can live in one JVM without noticing each other.
+ * <p>{@link io.tidemark.broker.Broker#start(io.tidemark.broker.BrokerConfig)} starts one from an immutable {@link
+ * io.tidemark.broker.BrokerConfig}. Each broker has its own threads, data directory and port, so several can run
+ * independently in one JVM.
  */
 @NullMarked
 package io.tidemark.broker;

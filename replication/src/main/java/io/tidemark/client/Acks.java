@@ -1,12 +1,18 @@
 package io.tidemark.client;
 
-/** When an append counts as done for its producer. */
+/** The acknowledgement that a producer requires before a send is complete. */
 public enum Acks {
-    /** When it was handed to the network. The broker does not answer; positions are unknown and loss goes unnoticed. */
+    /**
+     * Completes once the record is written to the network. The broker does not reply, so offsets are unknown and loss
+     * is not detected.
+     */
     NONE(0),
-    /** When the leader has appended it. It is lost if the leader is lost before a follower fetched it. */
+    /**
+     * Completes once the leader has appended the record. The record is lost if the leader fails before a follower
+     * fetches it.
+     */
     LEADER(1),
-    /** When every in-sync replica has it, and there are as many as the topic demands. The default. */
+    /** Completes once every in-sync replica has the record and the topic's min ISR is met. The default. */
     ALL(-1);
 
     private final byte code;
@@ -16,7 +22,7 @@ public enum Acks {
     }
 
     /**
-     * Number on the wire.
+     * Returns the value used in the wire protocol.
      *
      * @return 0, 1 or −1
      */

@@ -5,183 +5,172 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Creates and describes topics, describes the cluster. Any thread; each call blocks, at most for the request timeout.
- * After a failure, {@link TidemarkException#outcomeUnknown()} tells whether the change may have been made.
+ * Manages topics, reassignments and leader elections, and describes the cluster.
+ *
+ * <p>Thread-safe. Each call blocks for at most the request timeout. After a failure, {@link
+ * TidemarkException#outcomeUnknown()} indicates whether the change may have been made.
  */
 public interface Admin {
     /**
-     * Creates a topic with the cluster's default for the least number of in-sync replicas.
+     * Creates a topic with the cluster's default min ISR.
      *
-     * @param name of the topic
+     * @param name the topic name
      * @param partitions 1 or more
-     * @param replicationFactor 1 or more, at most the number of live brokers
-     * @throws TidemarkException if it exists, or is refused; the message says why and what to do
+     * @param replicationFactor 1 to the number of live brokers
+     * @throws TidemarkException if the topic exists or the request is rejected
      */
     void createTopic(String name, int partitions, int replicationFactor);
 
     /**
      * Creates a topic.
      *
-     * @param name of the topic
+     * @param name the topic name
      * @param partitions 1 or more
-     * @param replicationFactor 1 or more, at most the number of live brokers
-     * @param minIsr in-sync replicas without which acks ALL are refused, 1 to replicationFactor
-     * @throws TidemarkException if it exists, or is refused; the message says why and what to do
+     * @param replicationFactor 1 to the number of live brokers
+     * @param minIsr the in-sync replicas required for {@link Acks#ALL}, 1 to {@code replicationFactor}
+     * @throws TidemarkException if the topic exists or the request is rejected
      */
     void createTopic(String name, int partitions, int replicationFactor, int minIsr);
 
     /**
-     * Creates a topic. Comes back when every broker with a replica has answered that it knows of it.
+     * Creates a topic and waits until every broker with a replica has acknowledged it.
      *
-     * @param topic what to create
-     * @return true if it was created; false if one of this name exists and the topic says that this is as good
-     * @throws TidemarkException if it exists, or is refused; the message says why and what to do; with the reason
-     *     REPLICAS_NOT_READY if the topic is there, but brokers did not answer in time, which the message names
+     * @param topic the topic to create
+     * @return true if it was created; false if it exists and {@link NewTopic#ifNotExists} is set
+     * @throws TidemarkException if the topic exists or the request is rejected; with reason {@code REPLICAS_NOT_READY}
+     *     if the topic was created but the brokers named in the message did not reply in time
      */
     boolean createTopic(NewTopic topic);
 
     /**
-     * Gives a topic more partitions. Records stay where they are; keys are routed by the new number, so that records of
-     * a key may follow in another partition than the earlier ones.
+     * Increases a topic's partition count. Existing records do not move. Keys are hashed over the new count, so later
+     * records of a key may go to a different partition.
      *
-     * @param topic its name
-     * @param total number of partitions that it is to have, more than now and at most 10 000
-     * @throws UnknownTopicException if there is none of this name
-     * @throws TidemarkException if it is refused; the message says why and what to do; with the reason
-     *     REPLICAS_NOT_READY if the partitions are there, but brokers did not answer in time, which the message names
+     * @param topic the topic name
+     * @param total the new partition count, greater than the current one and at most 10,000
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws TidemarkException if the request is rejected; with reason {@code REPLICAS_NOT_READY} if the partitions
+     *     were added but the brokers named in the message did not reply in time
      */
     void addPartitions(String topic, int total);
 
     /**
-     * Gives a topic more partitions on brokers that the caller names; else as {@link #addPartitions(String, int)}.
+     * Like {@link #addPartitions(String, int)}, with an explicit replica assignment.
      *
-     * @param topic its name
-     * @param total number of partitions that it is to have
-     * @param assignment brokers of each new partition, the preferred leader first
-     * @throws UnknownTopicException if there is none of this name
-     * @throws TidemarkException if it is refused; the message says why and what to do
+     * @param topic the topic name
+     * @param total the new partition count
+     * @param assignment the broker ids for each new partition, preferred leader first
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws TidemarkException if the request is rejected
      */
     void addPartitions(String topic, int total, List<List<Integer>> assignment);
 
     /**
-     * Changes the configuration of a topic, without a restart: {@code min.isr} (1 to the replication factor),
-     * {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code unclean.leader.election.enable} (true
-     * or false).
+     * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),
+     * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), and {@code
+     * unclean.leader.election.enable} (true or false).
      *
-     * @param topic its name
-     * @param changes texts by the names of settings; an empty text stands for the brokers' default;
-     *     what is not named stays
-     * @throws UnknownTopicException if there is none of this name
-     * @throws TidemarkException if it is refused, or nothing would change; the message says why and what to do
+     * @param topic the topic name
+     * @param changes new values by key; an empty value restores the broker default, and other keys are unchanged
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws TidemarkException if the request is rejected or would change nothing
      */
     void alterTopic(String topic, Map<String, String> changes);
 
     /**
-     * Deletes a topic with all its records, for ever. The name is free when this returns. Brokers that are away delete
-     * their part when they come back.
+     * Permanently deletes a topic and its records. The name can be reused once this method returns. Offline brokers
+     * delete their replicas when they rejoin.
      *
-     * @param name of the topic
-     * @throws UnknownTopicException if there is none of this name
-     * @throws TidemarkException if it is refused, as when deletions are switched off; the message says why and what to
-     *     do; with the reason REPLICAS_NOT_READY if the topic is deleted, but registered brokers did not answer in
-     *     time, which the message names
+     * @param name the topic name
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws TidemarkException if the request is rejected, for example because deletion is disabled; with reason
+     *     {@code REPLICAS_NOT_READY} if the topic was deleted but the registered brokers named in the message did not
+     *     reply in time
      */
     void deleteTopic(String name);
 
     /**
-     * Deletes a topic if it still is the one that is meant; else as {@link #deleteTopic(String)}.
+     * Like {@link #deleteTopic(String)}, but only if the topic has the given id.
      *
-     * @param name of the topic
-     * @param topicId id of the topic, see {@link TopicDescription#topicId()}
-     * @throws UnknownTopicException if there is none of this name and id
-     * @throws TidemarkException if it is refused
+     * @param name the topic name
+     * @param topicId the expected {@link TopicDescription#topicId()}
+     * @throws UnknownTopicException if no topic has this name and id
+     * @throws TidemarkException if the request is rejected
      */
     void deleteTopic(String name, UUID topicId);
 
     /**
-     * Plans where the replicas of topics go if only some brokers are to hold them, spread over these and their racks as
-     * for a new topic. Changes nothing.
+     * Plans a reassignment of topics to the given brokers, spread over brokers and racks as for a new topic. Does not
+     * change the cluster.
      *
-     * @param topics the topics
-     * @param brokers ids of live brokers that are to hold the replicas
-     * @return a move for each partition that is not on these brokers alone
-     * @throws UnknownTopicException if there is no topic of a name
-     * @throws IllegalArgumentException if a broker is not known, or there are fewer than a topic has replicas
+     * @param topics the topic names
+     * @param brokers the ids of the target brokers, which must be live
+     * @return a move for each partition that has a replica on another broker
+     * @throws UnknownTopicException if a topic does not exist
+     * @throws IllegalArgumentException if a broker is unknown, or a topic has more replicas than there are brokers
      */
     List<PartitionMove> planReassignment(List<String> topics, List<Integer> brokers);
 
     /**
-     * Begins to move replicas to other brokers, or replaces the target of a move under way. Comes back when the moves
-     * are noted in the partitions' records; {@link PartitionDescription#isReassigning} tells how long they last. Each
-     * partition is decided by itself.
+     * Starts reassignments, or replaces the targets of those in progress. Returns once they are stored in the partition
+     * states; poll {@link PartitionDescription#isReassigning} for completion. Each partition succeeds or fails
+     * independently.
      *
-     * @param moves the partitions, 1 to 10 000
-     * @return what became of each, by topic and number
-     * @throws TidemarkException if the request as a whole is refused; the message says why and what to do
+     * @param moves 1 to 10,000 moves
+     * @return the outcomes, sorted by topic and partition
+     * @throws TidemarkException if the whole request is rejected
      */
     List<PartitionOutcome> reassign(List<PartitionMove> moves);
 
     /**
-     * Ends moves that are under way: the replicas are those of before.
+     * Cancels reassignments in progress and restores the original replicas.
      *
-     * @param topics the topics; none for all moves in the cluster
-     * @return what became of each partition that was being moved, or could not be found
+     * @param topics the topic names; empty for all topics
+     * @return an outcome for each partition that was being reassigned or was not found
      */
     List<PartitionOutcome> cancelReassignments(List<String> topics);
 
     /**
-     * Has the preferred leaders lead: the first replica of each assignment, where it is in sync and runs.
+     * Moves leadership to each partition's preferred leader, the first assigned replica, if it is live and in sync.
      *
-     * @param topics the topics; none for all of the cluster
-     * @return what became of each partition; with no topics named, of those alone that others led
+     * @param topics the topic names; empty for all topics
+     * @return an outcome for each partition; if {@code topics} is empty, only for those that had another leader
      */
     List<PartitionOutcome> electPreferred(List<String> topics);
 
     /**
-     * Has a live replica lead each partition of a topic that has no leader and no replica that has all that was
-     * committed. Committed records that this replica lacks are lost.
+     * Elects a live replica for each partition that has neither a leader nor a replica with all committed records.
+     * Committed records that the new leader lacks are lost.
      *
-     * @param topic its name
-     * @return what became of each partition
+     * @param topic the topic name
+     * @return an outcome for each partition
      */
     List<PartitionOutcome> electUnclean(String topic);
 
-    /**
-     * Names of all topics.
-     *
-     * @return sorted
-     */
+    /** Returns the names of all topics, sorted. */
     List<String> listTopics();
 
     /**
-     * State of a topic, as a broker knows it at this moment.
+     * Describes a topic from one broker's current metadata.
      *
-     * @param name of the topic
-     * @return its partitions
-     * @throws UnknownTopicException if no broker knows it
+     * @param name the topic name
+     * @return the description
+     * @throws UnknownTopicException if the topic does not exist
      */
     TopicDescription describeTopic(String name);
 
-    /**
-     * State of all topics, as one broker knows them at this moment.
-     *
-     * @return sorted by name
-     */
+    /** Returns all topics in one broker's current metadata, sorted by name. */
     List<TopicDescription> describeTopics();
 
-    /**
-     * The cluster, as a broker knows it at this moment.
-     *
-     * @return brokers and controller
-     */
+    /** Returns the live brokers and the controller, from one broker's current metadata. */
     ClusterDescription describeCluster();
 
     /**
-     * Counters of a broker, asked from itself.
+     * Fetches a broker's counters.
      *
-     * @param brokerId of the broker
-     * @return value by name, sorted by name
-     * @throws TidemarkException if the broker is not known or does not answer
+     * @param brokerId the broker id
+     * @return the counters, sorted by name
+     * @throws TidemarkException if the broker is unknown or does not reply
      */
     Map<String, Long> brokerCounters(int brokerId);
 }

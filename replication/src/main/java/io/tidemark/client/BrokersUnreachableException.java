@@ -2,15 +2,11 @@ package io.tidemark.client;
 
 import io.tidemark.wire.ErrorCode;
 
-/** No broker could be reached in the time allowed. */
+/** Thrown when no broker can be reached within the timeout. */
 public final class BrokersUnreachableException extends TidemarkException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Says what failed.
-     *
-     * @param text what, where and what to do
-     */
+    /** Creates an exception with a detail message. */
     public BrokersUnreachableException(String text) {
         super(ErrorCode.REQUEST_TIMED_OUT, text, null);
     }

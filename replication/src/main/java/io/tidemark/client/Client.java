@@ -18,7 +18,7 @@ import io.tidemark.log.JvmFlags;
  * }
  * }</pre>
  *
- * Any thread.
+ * <p>Thread-safe.
  */
 public interface Client extends AutoCloseable {
     /**
@@ -32,19 +32,18 @@ public interface Client extends AutoCloseable {
     }
 
     /**
-     * Finds a cluster and connects to it. Blocks until one broker has told about the cluster.
+     * Connects to a cluster. Blocks until a broker has returned metadata.
      *
      * <p>The client stays bound to the cluster of the first listed address that replies. It sends no request to a
      * broker of another cluster, and names such an address in its log and in the exceptions of calls that time out.
      *
-     * @param target addresses of brokers, {@code host:port} separated by commas, of which one that answers is enough;
-     *     or the URI of the coordination service, from which the addresses are read once
-     * @param config times
+     * @param target comma-separated {@code host:port} bootstrap addresses, of which one must be reachable; or the URI
+     *     of the coordination service, from which the addresses are read once
+     * @param config the client configuration
      * @return the client, to be closed by the caller
-     * @throws BrokersUnreachableException if no broker answered in {@link ClientConfig#connectTimeout()}, naming the
-     *     addresses and the time
-     * @throws IllegalArgumentException if the target is neither
-     * @throws IllegalStateException if the JVM lacks the flag that Tidemark needs, naming it
+     * @throws BrokersUnreachableException if no broker replies within {@link ClientConfig#connectTimeout()}
+     * @throws IllegalArgumentException if the target is malformed
+     * @throws IllegalStateException if a required JVM flag is missing; the message names it
      */
     static Client connect(String target, ClientConfig config) {
         JvmFlags.require();
@@ -54,7 +53,7 @@ public interface Client extends AutoCloseable {
     /**
      * Opens a producer with the default configuration.
      *
-     * @return the producer; closed with the client at the latest
+     * @return the producer; closing the client closes it
      */
     default Producer producer() {
         return producer(ProducerConfig.builder().build());
@@ -63,16 +62,16 @@ public interface Client extends AutoCloseable {
     /**
      * Opens a producer.
      *
-     * @param config of the producer
-     * @return the producer; closed with the client at the latest
-     * @throws io.tidemark.log.MissingCodecException if the library of its compression is not there, naming the artifact
+     * @param config the producer configuration
+     * @return the producer; closing the client closes it
+     * @throws io.tidemark.log.MissingCodecException if the compression library is missing; the message names it
      */
     Producer producer(ProducerConfig config);
 
     /**
      * Opens a consumer with the default configuration.
      *
-     * @return the consumer; closed with the client at the latest
+     * @return the consumer; closing the client closes it
      */
     default Consumer consumer() {
         return consumer(ConsumerConfig.builder().build());
@@ -81,22 +80,18 @@ public interface Client extends AutoCloseable {
     /**
      * Opens a consumer.
      *
-     * @param config of the consumer
-     * @return the consumer; closed with the client at the latest
+     * @param config the consumer configuration
+     * @return the consumer; closing the client closes it
      */
     Consumer consumer(ConsumerConfig config);
 
-    /**
-     * Administration of the cluster.
-     *
-     * @return lives as long as the client
-     */
+    /** Returns the admin interface, which is valid until the client is closed. */
     Admin admin();
 
     /**
-     * Closes consumers, then producers (what is still under way fails with {@link ClientClosedException}; flush first
-     * to wait for it), then the connections and the thread. Idempotent; takes a few seconds at most. Must not be
-     * called from a callback.
+     * Closes the consumers, the producers, the connections and the client thread, in that order. Incomplete sends fail
+     * with {@link ClientClosedException}; flush first to wait for them. Idempotent, and takes at most a few seconds.
+     * Must not be called from a callback.
      */
     @Override
     void close();

@@ -3,24 +3,20 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** The client, or the part of it that was used, is closed. */
+/** Thrown when the client, producer or consumer is closed. */
 public final class ClientClosedException extends TidemarkException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Says what failed.
-     *
-     * @param text what, where and what to do
-     */
+    /** Creates an exception with a detail message. */
     public ClientClosedException(String text) {
         this(text, null);
     }
 
     /**
-     * Says what failed, and why.
+     * Creates an exception with a cause.
      *
-     * @param text what, where and what to do
-     * @param cause what ended the client, null if somebody closed it
+     * @param text the detail message
+     * @param cause the failure that stopped the client, or null after a normal close
      */
     public ClientClosedException(String text, @Nullable Throwable cause) {
         super(ErrorCode.BROKER_CLOSING, text, cause);

@@ -6,26 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Configuration of a {@link Client}. Immutable; made by {@link #builder()}.
+ * The immutable configuration of a {@link Client}. Create one with {@link #builder()}.
  *
- * @param connectTimeout longest time that finding the first broker may take; default 10 s
- * @param requestTimeout longest time to wait for the answer to one request, and for a call of {@link Admin}; default
- *     30 s
- * @param coordinationSecurity who the client is at the coordination service when it asks that for brokers, and how it
- *     encrypts; nobody and not at all unless set
+ * @param connectTimeout the maximum time to reach the first broker; default 10 s
+ * @param requestTimeout the maximum wait for a reply or an {@link Admin} call; default 30 s
+ * @param coordinationSecurity credentials and TLS settings for looking up brokers in the coordination service; default:
+ *     neither
  */
 public record ClientConfig(
         Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
-    /**
-     * A builder that holds the defaults.
-     *
-     * @return a new builder
-     */
+    /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects values; {@link #build()} checks them. Not thread-safe. */
+    /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
         private Duration connectTimeout = Duration.ofSeconds(10);
         private Duration requestTimeout = Duration.ofSeconds(30);
@@ -33,45 +28,28 @@ public record ClientConfig(
 
         private Builder() {}
 
-        /**
-         * Sets connectTimeout: longest time that finding the first broker may take; default 10 s.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the maximum time to reach the first broker. Must be positive; default 10 s. */
         public Builder connectTimeout(Duration value) {
             connectTimeout = value;
             return this;
         }
 
-        /**
-         * Sets requestTimeout: longest time to wait for the answer to one request, and for a call of {@link Admin};
-         * default 30 s.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the maximum wait for a reply or an {@link Admin} call. Must be positive; default 30 s. */
         public Builder requestTimeout(Duration value) {
             requestTimeout = value;
             return this;
         }
 
-        /**
-         * Sets who the client is at the coordination service, and how it encrypts.
-         *
-         * @param value credentials and certificates
-         * @return this
-         */
+        /** Sets the credentials and TLS settings for the coordination service. Default: neither. */
         public Builder coordinationSecurity(CoordinationSecurity value) {
             coordinationSecurity = value;
             return this;
         }
 
         /**
-         * Checks all values.
+         * Validates the values and returns the configuration.
          *
-         * @return the configuration
-         * @throws IllegalArgumentException naming every value that is not allowed
+         * @throws IllegalArgumentException listing every invalid value
          */
         public ClientConfig build() {
             List<String> problems = new ArrayList<>();

@@ -3,17 +3,17 @@ package io.tidemark.client;
 import java.util.List;
 
 /**
- * The cluster as a broker knows it.
+ * One broker's view of the cluster.
  *
- * @param clusterId made when the cluster was first started
- * @param controller id of the controller, −1 if there is none now
- * @param controllerEpoch its term
- * @param brokers live brokers, sorted by id
+ * @param clusterId the id generated when the cluster first started
+ * @param controller the controller's broker id, or -1 if there is none
+ * @param controllerEpoch the controller epoch
+ * @param brokers the live brokers, sorted by id
  */
 public record ClusterDescription(
         String clusterId, int controller, long controllerEpoch, List<BrokerDescription> brokers) {
     /**
-     * Whether nobody leads a partition: it has no leader, or the process of its leader is gone.
+     * Returns whether a partition has no leader, or its leader's incarnation is no longer registered.
      *
      * @param partition a partition of this cluster
      * @return true if it can be neither written nor read now

@@ -12,13 +12,13 @@ public final class ConsumedRecord {
     private final List<RecordHeader> headers;
 
     /**
-     * Holds a record.
+     * Creates a record.
      *
-     * @param position where it was read
-     * @param timestamp milliseconds since 1970, as the producer set it, or the leader
-     * @param key or null if there is none
-     * @param value or null if there is none
-     * @param headers in the order in which the producer added them
+     * @param position the topic, partition and offset
+     * @param timestamp epoch milliseconds, set by the producer or the leader
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param headers the headers, in the order they were added
      */
     public ConsumedRecord(
             RecordPosition position,
@@ -33,65 +33,37 @@ public final class ConsumedRecord {
         this.headers = List.copyOf(headers);
     }
 
-    /**
-     * Name of the topic.
-     *
-     * @return the name
-     */
+    /** Returns the topic name. */
     public String topic() {
         return position.topic();
     }
 
-    /**
-     * Partition of the topic.
-     *
-     * @return from 0
-     */
+    /** Returns the partition number. */
     public int partition() {
         return position.partition();
     }
 
-    /**
-     * Offset of the record.
-     *
-     * @return 0 or more
-     */
+    /** Returns the record's offset. */
     public long offset() {
         return position.offset();
     }
 
-    /**
-     * Time of the record, as the producer set it.
-     *
-     * @return milliseconds since 1970
-     */
+    /** Returns the record's timestamp in epoch milliseconds. */
     public long timestamp() {
         return timestamp;
     }
 
-    /**
-     * The key.
-     *
-     * @return the array itself, or null if there is no key
-     */
+    /** Returns the key without copying it, or null if there is none. */
     public byte @Nullable [] key() {
         return key;
     }
 
-    /**
-     * The value.
-     *
-     * @return the array itself, or null if there is no value
-     */
+    /** Returns the value without copying it, or null if there is none. */
     public byte @Nullable [] value() {
         return value;
     }
 
-    /**
-     * The headers.
-     *
-     * @return immutable, in the order in which the producer added them; empty if there are none
-     */
+    /** Returns an immutable list of the headers, in the order they were added. */
     public List<RecordHeader> headers() {
         return headers;
     }

@@ -8,70 +8,70 @@ import java.util.List;
  * the leaders as they change. Fetches ahead of {@link #poll(Duration)} within a bound. Checks the checksum of every
  * batch.
  *
- * <p><b>Threading:</b> one thread at a time; {@link #close()} may come from any thread.
+ * <p><b>Threading:</b> one thread at a time; {@link #close()} may be called from any thread.
  */
 public interface Consumer extends AutoCloseable {
     /**
-     * Reads the given partitions from now on, each from its beginning unless {@link #seek} says otherwise. Replaces an
-     * earlier assignment; partitions that stay keep their position.
+     * Assigns partitions, replacing the previous assignment. New partitions are read from the beginning unless {@link
+     * #seek} is called; retained ones keep their position.
      *
-     * @param topic name
-     * @param partitions from 0; none given means all
-     * @throws UnknownTopicException if no broker knows the topic
+     * @param topic the topic name
+     * @param partitions the partition numbers; none means all
+     * @throws UnknownTopicException if the topic does not exist
      * @throws IllegalArgumentException if the topic has no such partition
      */
     void assign(String topic, int... partitions);
 
     /**
-     * Goes on at an offset.
+     * Sets the position of a partition.
      *
-     * @param topic name
-     * @param partition assigned
-     * @param offset of the next record wanted, 0 or more
+     * @param topic the topic name
+     * @param partition an assigned partition
+     * @param offset the next offset to read, 0 or more
      * @throws IllegalStateException if the partition is not assigned
      */
     void seek(String topic, int partition, long offset);
 
-    /** Goes on at the first record that each assigned partition still keeps. */
+    /** Seeks to the log start offset of each assigned partition. */
     void seekToBeginning();
 
-    /** Goes on after the last record committed in each assigned partition, as of a moment during this call. */
+    /** Seeks to the high watermark of each assigned partition, as of some point during this call. */
     void seekToEnd();
 
     /**
-     * Waits for records and returns those that are there, copied.
+     * Waits for records and returns copies of those available.
      *
-     * @param timeout longest wait; zero returns what is there
-     * @return records, per partition in order of their offsets; empty if none came in time or the wait was interrupted
-     * @throws OffsetOutOfRangeException if a position is outside the log; seek to go on
-     * @throws RecordsLostException if records that were handed over are lost; seek to go on
-     * @throws TidemarkException if a partition cannot be read for a reason that stays
-     * @throws io.tidemark.log.MissingCodecException if the library of a batch's codec is not there, naming the
-     *     artifact; nothing is skipped
+     * @param timeout the maximum wait; zero does not block
+     * @return the records, in offset order per partition; empty after a timeout or an interrupt
+     * @throws OffsetOutOfRangeException if a position is outside the log; seek to continue
+     * @throws RecordsLostException if records already consumed were lost; seek to continue
+     * @throws TidemarkException if a partition has a non-retriable error
+     * @throws io.tidemark.log.MissingCodecException if a batch's compression library is missing; the message names it,
+     *     and no record is skipped
      * @throws ClientClosedException if the consumer or its client is closed
      */
     List<ConsumedRecord> poll(Duration timeout);
 
     /**
-     * As {@link #poll(Duration)}, in place.
+     * Like {@link #poll(Duration)}, without copying the records.
      *
-     * @param timeout longest wait; zero hands over what is there
-     * @param handler takes each record on the calling thread
-     * @return number of records handed over
+     * @param timeout the maximum wait; zero does not block
+     * @param handler receives each record on the calling thread
+     * @return the number of records delivered
      */
     int poll(Duration timeout, RecordHandler handler);
 
     /**
-     * Offset of the next record that a poll hands over.
+     * Returns the offset of the next record to be polled, querying the broker if it is not known yet.
      *
-     * @param topic name
-     * @param partition assigned
-     * @return offset; asks the broker if it is not known yet
+     * @param topic the topic name
+     * @param partition an assigned partition
+     * @return the offset
      * @throws IllegalStateException if the partition is not assigned
      */
     long position(String topic, int partition);
 
-    /** Stops fetching and gives back memory. Idempotent. The client stays open. */
+    /** Stops fetching and releases the buffers. Idempotent. The client stays open. */
     @Override
     void close();
 }

@@ -5,23 +5,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Configuration of a {@link Consumer}. Immutable; made by {@link #builder()}.
+ * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()}.
  *
- * @param fetchMaxBytes bytes asked for at once per partition; a larger single batch is read all the same; default 1 MiB
- * @param fetchMaxWait time that a broker holds a request at the end of a partition before it answers without records;
- *     default 500 ms
+ * @param fetchMaxBytes the maximum bytes per fetch and partition; a larger single batch is still returned; default 1
+ *     MiB
+ * @param fetchMaxWait how long a broker waits for new records before it sends an empty reply; default 500 ms
  */
 public record ConsumerConfig(int fetchMaxBytes, Duration fetchMaxWait) {
-    /**
-     * A builder that holds the defaults.
-     *
-     * @return a new builder
-     */
+    /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects values; {@link #build()} checks them. Not thread-safe. */
+    /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
         private int fetchMaxBytes = 1024 * 1024;
         private Duration fetchMaxWait = Duration.ofMillis(500);
@@ -29,34 +25,24 @@ public record ConsumerConfig(int fetchMaxBytes, Duration fetchMaxWait) {
         private Builder() {}
 
         /**
-         * Sets fetchMaxBytes: bytes asked for at once per partition; a larger single batch is read all the same;
-         * default 1 MiB.
-         *
-         * @param value the new value
-         * @return this
+         * Sets the maximum bytes per fetch and partition: 1 KiB to 8 MiB, default 1 MiB. A larger single batch is still
+         * returned.
          */
         public Builder fetchMaxBytes(int value) {
             fetchMaxBytes = value;
             return this;
         }
 
-        /**
-         * Sets fetchMaxWait: time that a broker holds a request at the end of a partition before it answers without
-         * records; default 500 ms.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500 ms. */
         public Builder fetchMaxWait(Duration value) {
             fetchMaxWait = value;
             return this;
         }
 
         /**
-         * Checks all values.
+         * Validates the values and returns the configuration.
          *
-         * @return the configuration
-         * @throws IllegalArgumentException naming every value that is not allowed
+         * @throws IllegalArgumentException listing every invalid value
          */
         public ConsumerConfig build() {
             List<String> problems = new ArrayList<>();

@@ -9,11 +9,7 @@ import io.tidemark.wire.ErrorCode;
 public final class DeliveryTimeoutException extends TidemarkException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Says what failed.
-     *
-     * @param text what, where and what to do
-     */
+    /** Creates an exception with a detail message. */
     public DeliveryTimeoutException(String text) {
         this(ErrorCode.REQUEST_TIMED_OUT, text, true);
     }

@@ -8,33 +8,31 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
- * A topic to be created. Immutable; made by {@link #builder}. Numbers that are left open are chosen by the cluster: 3
- * partitions, 3 replicas (1 while a single broker is running), the brokers' setting of {@code min.isr}.
+ * An immutable specification of a topic to create; see {@link #builder}. The defaults are 3 partitions, 3 replicas (1
+ * if only one broker is running), and the brokers' {@code min.isr}.
  */
 public final class NewTopic {
-    /** Rule by which the controller chooses brokers. */
+    /** The strategy that the controller uses to assign replicas to brokers. */
     public enum Placement {
         /**
-         * Leaders go round over the running brokers from a random start, followers stand at a distance that grows with
-         * every round, and in as many racks as possible. The load of a broker that dies goes to all others.
+         * Assigns leaders round-robin from a random live broker, and followers with a shift that grows each round,
+         * across as many racks as possible. A failed broker's load spreads over all others.
          */
         SPREAD,
         /**
-         * Brokers sorted by id; replica j of partition i stands on broker (i + j) mod n. Easy to predict, but the load
-         * of a broker that dies goes to its neighbour.
+         * Assigns replica j of partition i to broker (i + j) mod n, in order of id. Predictable, but a failed broker's
+         * load moves to a single neighbour.
          */
         SEQUENTIAL
     }
 
-    /** When a copy of a record counts for acks ALL. */
+    /** The point at which a replica acknowledges a record for {@link Acks#ALL}. */
     public enum Durability {
-        /** When it is in the replica's log. What is acknowledged is lost only if all in-sync replicas lose power at
-         * once. */
+        /** After the append. Acknowledged records are lost only if all in-sync replicas lose power at once. */
         REPLICATED,
         /**
-         * When it was forced to the replica's disk. What is acknowledged survives even a power failure of all
-         * replicas at
-         * once; each acknowledgement waits for the disks.
+         * After an fsync. Acknowledged records survive a power failure of all replicas, but each acknowledgement waits
+         * for the disks.
          */
         FSYNCED
     }
@@ -46,97 +44,61 @@ public final class NewTopic {
     }
 
     /**
-     * Begins a topic.
+     * Returns a builder with default values.
      *
-     * @param name of the topic: 1 to 249 letters, digits, '.', '_' or '-'
-     * @return a builder with everything left open
+     * @param name the topic name: 1 to 249 letters, digits, '.', '_' or '-'
+     * @return a new builder
      */
     public static Builder builder(String name) {
         return new Builder(name);
     }
 
-    /**
-     * The name.
-     *
-     * @return as it was given
-     */
+    /** Returns the topic name. */
     public String name() {
         return values.name;
     }
 
-    /**
-     * The number of partitions.
-     *
-     * @return 1 or more; empty if it is left open
-     */
+    /** Returns the partition count, or empty for the default. */
     public OptionalInt partitions() {
         return values.partitions;
     }
 
-    /**
-     * The copies of each partition.
-     *
-     * @return 1 or more; empty if it is left open
-     */
+    /** Returns the replication factor, or empty for the default. */
     public OptionalInt replicationFactor() {
         return values.replicationFactor;
     }
 
-    /**
-     * In-sync replicas without which acks ALL are refused.
-     *
-     * @return 1 or more; empty if it is left open
-     */
+    /** Returns the number of in-sync replicas required for {@link Acks#ALL}, or empty for the default. */
     public OptionalInt minIsr() {
         return values.minIsr;
     }
 
-    /**
-     * When a copy of a record counts for acks ALL.
-     *
-     * @return {@link Durability#REPLICATED} unless set
-     */
+    /** Returns the durability; default {@link Durability#REPLICATED}. */
     public Durability durability() {
         return values.durability;
     }
 
-    /**
-     * The rule by which brokers are chosen.
-     *
-     * @return {@link Placement#SPREAD} unless set
-     */
+    /** Returns the placement strategy; default {@link Placement#SPREAD}. */
     public Placement placement() {
         return values.placement;
     }
 
-    /**
-     * The brokers of each partition.
-     *
-     * @return by partition, the preferred leader first; empty if the controller chooses
-     */
+    /** Returns the broker ids of each partition, preferred leader first; empty if the controller assigns them. */
     public List<List<Integer>> assignment() {
         return values.assignment;
     }
 
-    /**
-     * What the topic keeps differently from the brokers' defaults.
-     *
-     * @return texts by name, a copy
-     */
+    /** Returns a copy of the topic's overrides of broker defaults. */
     public Map<String, String> settings() {
         return Map.copyOf(values.settings);
     }
 
-    /**
-     * Whether a topic of this name that exists is as good.
-     *
-     * @return false unless set
-     */
+    /** Returns whether an existing topic of this name counts as success; default false. */
     public boolean ifNotExists() {
         return values.ifNotExists;
     }
 
-    /** Collects the values. Not thread-safe. */
+    /** Builds a {@link NewTopic}. Not thread-safe. */
     public static final class Builder {
         private final String name;
         private OptionalInt partitions = OptionalInt.empty();
@@ -165,102 +127,63 @@ public final class NewTopic {
             settings.putAll(from.settings);
         }
 
-        /**
-         * Sets the number of partitions.
-         *
-         * @param count 1 to 10 000
-         * @return this
-         */
+        /** Sets the partition count, 1 to 10,000. */
         public Builder partitions(int count) {
             partitions = OptionalInt.of(count);
             return this;
         }
 
-        /**
-         * Sets the copies of each partition.
-         *
-         * @param count 1 or more, at most the number of running brokers
-         * @return this
-         */
+        /** Sets the replication factor, 1 to the number of live brokers. */
         public Builder replicationFactor(int count) {
             replicationFactor = OptionalInt.of(count);
             return this;
         }
 
-        /**
-         * Sets the in-sync replicas without which acks ALL are refused.
-         *
-         * @param count 1 or more, at most the copies of each partition if these are set
-         * @return this
-         */
+        /** Sets the number of in-sync replicas required for {@link Acks#ALL}, 1 to the replication factor. */
         public Builder minIsr(int count) {
             minIsr = OptionalInt.of(count);
             return this;
         }
 
-        /**
-         * Sets when a copy of a record counts. {@link Admin#alterTopic} changes it later.
-         *
-         * @param demanded what acks ALL wait for
-         * @return this
-         */
-        public Builder durability(Durability demanded) {
-            durability = Objects.requireNonNull(demanded, "demanded");
+        /** Sets the durability. {@link Admin#alterTopic} can change it later. */
+        public Builder durability(Durability value) {
+            durability = Objects.requireNonNull(value, "durability");
             return this;
         }
 
-        /**
-         * Sets the rule by which brokers are chosen.
-         *
-         * @param rule the rule; not allowed with an assignment
-         * @return this
-         */
+        /** Sets the placement strategy. Cannot be combined with an explicit assignment. */
         public Builder placement(Placement rule) {
             chosenPlacement = Optional.of(rule);
             placement = rule;
             return this;
         }
 
-        /**
-         * Names the brokers of each partition.
-         *
-         * @param brokers ids of running brokers by partition, the preferred leader first; as many for each partition
-         * @return this
-         */
+        /** Sets an explicit assignment: equally many live broker ids for each partition, preferred leader first. */
         public Builder assignment(List<List<Integer>> brokers) {
             assignment = brokers.stream().map(List::copyOf).toList();
             return this;
         }
 
         /**
-         * Keeps something differently from the brokers' defaults: {@code retention.ms}, {@code retention.bytes} or
-         * {@code unclean.leader.election.enable}.
-         *
-         * @param setting its name
-         * @param value a whole number, -1 for no limit; or true or false
-         * @return this
+         * Overrides a broker default: {@code retention.ms} or {@code retention.bytes} (an integer, -1 for no limit), or
+         * {@code unclean.leader.election.enable} (true or false).
          */
         public Builder setting(String setting, String value) {
             settings.put(setting, value);
             return this;
         }
 
-        /**
-         * Makes a topic of this name that exists as good as a new one, whatever it looks like.
-         *
-         * @return this
-         */
+        /** Treats an existing topic of this name as success, regardless of its configuration. */
         public Builder ifNotExists() {
             ifNotExists = true;
             return this;
         }
 
         /**
-         * Checks the values and makes the topic.
+         * Validates the values and returns the specification.
          *
-         * @return the topic
-         * @throws IllegalArgumentException if a number is below 1, minIsr is above the replication factor, or an
-         *     assignment comes with another number of partitions or with a rule; the message says which
+         * @throws IllegalArgumentException if a count is below 1, min ISR exceeds the replication factor, or the
+         *     assignment conflicts with the partition count or a placement strategy
          */
         public NewTopic build() {
             requirePositive("partitions", partitions);
@@ -274,13 +197,13 @@ public final class NewTopic {
             }
             if (!assignment.isEmpty()) {
                 if (partitions.isPresent() && partitions.getAsInt() != assignment.size()) {
-                    throw new IllegalArgumentException("the assignment has another number of partitions: topic=" + name
+                    throw new IllegalArgumentException("the assignment does not match the partition count: topic=" + name
                             + ", assigned=" + assignment.size() + ", partitions=" + partitions.getAsInt()
-                            + "; leave the number out");
+                            + "; omit the partition count");
                 }
                 if (chosenPlacement.isPresent()) {
-                    throw new IllegalArgumentException("an assignment needs no rule: topic=" + name + ", placement="
-                            + placement + "; leave one of both out");
+                    throw new IllegalArgumentException("an assignment cannot be combined with a placement: topic=" + name + ", placement="
+                            + placement + "; omit one of them");
                 }
             }
             return new NewTopic(new Builder(this));

@@ -3,8 +3,8 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 
 /**
- * A consumer's position lies outside the log: retention removed what it wanted, it was sought beyond the end, or the
- * topic was deleted and created anew. The consumer goes on only after a seek.
+ * Thrown when a consumer's position is outside the log: retention deleted the records, a seek went past the end, or the
+ * topic was recreated. Seek to continue.
  */
 public final class OffsetOutOfRangeException extends TidemarkException {
     private static final long serialVersionUID = 1L;
@@ -15,13 +15,13 @@ public final class OffsetOutOfRangeException extends TidemarkException {
     private final long endOffset;
 
     /**
-     * Says which position it is.
+     * Creates an exception.
      *
-     * @param text what, where and what to do
-     * @param topic name
-     * @param partition from 0
-     * @param logStartOffset first offset kept
-     * @param endOffset end of what is committed
+     * @param text the detail message
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param logStartOffset the leader's log start offset
+     * @param endOffset the leader's high watermark
      */
     public OffsetOutOfRangeException(String text, String topic, int partition, long logStartOffset, long endOffset) {
         super(ErrorCode.OFFSET_OUT_OF_RANGE, text, null);
@@ -31,38 +31,22 @@ public final class OffsetOutOfRangeException extends TidemarkException {
         this.endOffset = endOffset;
     }
 
-    /**
-     * Name of the topic.
-     *
-     * @return the name
-     */
+    /** Returns the topic name. */
     public String topic() {
         return topic;
     }
 
-    /**
-     * Partition of the topic.
-     *
-     * @return from 0
-     */
+    /** Returns the partition number. */
     public int partition() {
         return partition;
     }
 
-    /**
-     * First offset that the leader keeps.
-     *
-     * @return inclusive
-     */
+    /** Returns the leader's log start offset, inclusive. */
     public long logStartOffset() {
         return logStartOffset;
     }
 
-    /**
-     * End of what is committed, as the leader knows it.
-     *
-     * @return exclusive
-     */
+    /** Returns the leader's high watermark, exclusive. */
     public long endOffset() {
         return endOffset;
     }

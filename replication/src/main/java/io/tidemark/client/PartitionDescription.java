@@ -3,20 +3,20 @@ package io.tidemark.client;
 import java.util.List;
 
 /**
- * State of a partition as a broker knows it.
+ * One broker's view of a partition.
  *
- * @param partition from 0
- * @param leader id of the leading broker, −1 if there is none
- * @param leaderIncarnation process life of the leader, −1 if there is none
- * @param leaderEpoch term of the leader
- * @param partitionEpoch version of the state
- * @param isr ids of the in-sync replicas
- * @param elr ids of the replicas that are out of sync yet hold everything committed
- * @param assignment ids of all replicas, the preferred leader first
- * @param minIsr in-sync replicas without which acks ALL are refused
- * @param durability when a copy of a record counts
- * @param adding ids of replicas that a reassignment adds
- * @param removing ids of replicas that a reassignment removes
+ * @param partition the partition number
+ * @param leader the leader's broker id, or -1 if there is none
+ * @param leaderIncarnation the leader's incarnation, or -1 if there is none
+ * @param leaderEpoch the leader epoch
+ * @param partitionEpoch the version of the partition state
+ * @param isr the in-sync replicas
+ * @param elr the eligible leader replicas: outside the ISR, but holding all committed records
+ * @param assignment all replicas, preferred leader first
+ * @param minIsr the in-sync replicas required for {@link Acks#ALL}
+ * @param durability the point at which a replica acknowledges a record
+ * @param adding the replicas that a reassignment is adding
+ * @param removing the replicas that a reassignment is removing
  */
 public record PartitionDescription(
         int partition,
@@ -31,29 +31,17 @@ public record PartitionDescription(
         NewTopic.Durability durability,
         List<Integer> adding,
         List<Integer> removing) {
-    /**
-     * Whether fewer replicas are in sync than are assigned.
-     *
-     * @return true if a copy is missing or behind
-     */
+    /** Returns whether fewer replicas are in sync than are assigned. */
     public boolean isUnderReplicated() {
         return isr.size() < assignment.size();
     }
 
-    /**
-     * Whether acks ALL are refused since too few replicas are in sync.
-     *
-     * @return true if the ISR is below its minimum
-     */
+    /** Returns whether the ISR is below its minimum, so that sends with {@link Acks#ALL} are rejected. */
     public boolean isBelowMinIsr() {
         return isr.size() < Math.min(minIsr, assignment.size());
     }
 
-    /**
-     * Whether a reassignment is under way.
-     *
-     * @return true if replicas are being added or removed
-     */
+    /** Returns whether a reassignment is in progress. */
     public boolean isReassigning() {
         return !adding.isEmpty() || !removing.isEmpty();
     }

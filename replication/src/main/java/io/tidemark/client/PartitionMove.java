@@ -3,20 +3,14 @@ package io.tidemark.client;
 import java.util.List;
 
 /**
- * Where the replicas of a partition are to be.
+ * The target of a partition reassignment.
  *
- * @param topic its topic
- * @param partition its number, from 0
- * @param replicas ids of the brokers, the preferred leader first
+ * @param topic the topic name
+ * @param partition the partition number
+ * @param replicas the target broker ids, preferred leader first
  */
 public record PartitionMove(String topic, int partition, List<Integer> replicas) {
-    /**
-     * Copies the list.
-     *
-     * @param topic its topic
-     * @param partition its number
-     * @param replicas ids of the brokers
-     */
+    /** Creates a move with a copy of the replica list. */
     public PartitionMove {
         replicas = List.copyOf(replicas);
     }

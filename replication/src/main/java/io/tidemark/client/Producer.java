@@ -9,21 +9,20 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends records to topics. Any thread.
+ * Appends records to topics. Thread-safe.
  *
- * <p>Records are collected in one batch per partition and sent by the client's thread, up to five batches per
- * partition ahead of their answers. While those are under way the next batch fills by itself, so that batches grow
- * with the load. Failed sends are repeated until the delivery timeout. With an idempotent producer (the default with
- * acks ALL) a repeated batch is stored once and in its order; without, it may be stored twice, or after batches that
- * were sent later.
+ * <p>Records are batched per partition and sent by the client thread, with up to five batches in flight per partition.
+ * The next batch fills meanwhile, so batches grow with the load. Failed sends are retried until the delivery timeout.
+ * With idempotence (the default with {@link Acks#ALL}), a retried batch is stored once and in order; without it,
+ * retries can duplicate or reorder batches.
  *
- * <p>Each send is completed exactly once, per partition in the order of sending: with a position, or with a {@link
- * TidemarkException}. {@link TidemarkException#outcomeUnknown()} tells whether the record may be stored nevertheless.
- * That happens only with {@link DeliveryTimeoutException} and {@link ClientClosedException}.
+ * <p>Each send completes exactly once, in send order per partition, with a position or a {@link TidemarkException}.
+ * {@link TidemarkException#outcomeUnknown()} indicates that a failed record may still be stored, which happens only
+ * with {@link DeliveryTimeoutException} and {@link ClientClosedException}.
  *
- * <p>Key, value and headers are copied before a send returns. Memory for records under way is bounded ({@link
- * ProducerConfig#bufferBytes()}): when it is used up a send waits, at most {@link ProducerConfig#blockTimeout()}, and
- * then throws {@link BackPressureException}; called from a callback on the client's thread it throws at once.
+ * <p>The key, value and headers are copied before a send returns. When {@link ProducerConfig#bufferBytes()} is
+ * exhausted, a send blocks for up to {@link ProducerConfig#blockTimeout()} and then throws {@link
+ * BackPressureException}. In a callback on the client thread it throws immediately.
  *
  * <p>The producers of a {@link Client} copy the buffers of {@code sendBuffer} straight into the batch. The default
  * methods, which serve other implementations, copy them to arrays first.
@@ -33,101 +32,101 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Producer extends AutoCloseable {
     /**
-     * Sends a record to the partition that its key selects (the murmur2 hash that Kafka's producer uses), or in turn to
-     * each partition that has a leader if there is no key.
+     * Sends a record to the partition selected by the murmur2 hash of its key, as Kafka's producer does. Records
+     * without a key go round-robin to the partitions that have a leader.
      *
-     * @param topic name
-     * @param key or null
-     * @param value or null
-     * @return completed by the client's thread; fails with {@link UnknownTopicException} if no broker knows the topic
-     * @throws BackPressureException if there was no memory for it in time; the record is not sent
+     * @param topic the topic name
+     * @param key the key, or null
+     * @param value the value, or null
+     * @return completed by the client's thread; fails with {@link UnknownTopicException} if the topic is unknown
+     * @throws BackPressureException if the buffer stays full for the block timeout; the record is not sent
      * @throws ClientClosedException if the producer or its client is closed
-     * @throws IllegalArgumentException if the record is larger than a batch may be
+     * @throws IllegalArgumentException if the record exceeds the batch size
      */
     CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value);
 
     /**
      * Sends a record to a given partition.
      *
-     * @param topic name
-     * @param partition from 0
-     * @param key or null
-     * @param value or null
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param key the key, or null
+     * @param value the value, or null
      * @return as {@link #send(String, byte[], byte[])}
-     * @throws BackPressureException if there was no memory for it in time; the record is not sent
+     * @throws BackPressureException if the buffer stays full for the block timeout; the record is not sent
      * @throws ClientClosedException if the producer or its client is closed
-     * @throws IllegalArgumentException if the topic has no such partition, naming topic, partition and count, or the
-     *     record is larger than a batch may be; the record is not sent
+     * @throws IllegalArgumentException if the topic has no such partition, or the
+     *     record exceeds the batch size; the record is not sent
      */
     CompletableFuture<RecordPosition> send(String topic, int partition, byte @Nullable [] key, byte @Nullable [] value);
 
     /**
-     * As {@link #send(String, byte[], byte[])}, with a callback instead of a future: allocates less.
+     * Like {@link #send(String, byte[], byte[])}, with a callback instead of a future: allocates less.
      *
-     * @param topic name
-     * @param key or null
-     * @param value or null
-     * @param callback hears the outcome
+     * @param topic the topic name
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param callback receives the outcome
      */
     void send(String topic, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback);
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, with a callback instead of a future: allocates less.
+     * Like {@link #send(String, int, byte[], byte[])}, with a callback instead of a future: allocates less.
      *
-     * @param topic name
-     * @param partition from 0
-     * @param key or null
-     * @param value or null
-     * @param callback hears the outcome
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param callback receives the outcome
      */
     void send(String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, SendCallback callback);
 
     /**
-     * As {@link #send(String, byte[], byte[])}, with headers.
+     * Like {@link #send(String, byte[], byte[])}, with headers.
      *
-     * @param topic name
-     * @param key or null
-     * @param value or null
-     * @param headers copied before this returns; may be used again
-     * @return completed by the client's thread
+     * @param topic the topic name
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param headers copied before this returns; may be reused
+     * @return a future that the client thread completes
      */
     CompletableFuture<RecordPosition> send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers);
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, with headers.
+     * Like {@link #send(String, int, byte[], byte[])}, with headers.
      *
-     * @param topic name
-     * @param partition from 0
-     * @param key or null
-     * @param value or null
-     * @param headers copied before this returns; may be used again
-     * @return completed by the client's thread
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param headers copied before this returns; may be reused
+     * @return a future that the client thread completes
      */
     CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers);
 
     /**
-     * As {@link #send(String, byte[], byte[], RecordHeaders)}, with a callback instead of a future.
+     * Like {@link #send(String, byte[], byte[], RecordHeaders)}, with a callback instead of a future.
      *
-     * @param topic name
-     * @param key or null
-     * @param value or null
-     * @param headers copied before this returns; may be used again
-     * @param callback hears the outcome
+     * @param topic the topic name
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param headers copied before this returns; may be reused
+     * @param callback receives the outcome
      */
     void send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers, SendCallback callback);
 
     /**
-     * As {@link #send(String, int, byte[], byte[], RecordHeaders)}, with a callback instead of a future.
+     * Like {@link #send(String, int, byte[], byte[], RecordHeaders)}, with a callback instead of a future.
      *
-     * @param topic name
-     * @param partition from 0
-     * @param key or null
-     * @param value or null
-     * @param headers copied before this returns; may be used again
-     * @param callback hears the outcome
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param key the key, or null
+     * @param value the value, or null
+     * @param headers copied before this returns; may be reused
+     * @param callback receives the outcome
      */
     void send(
             String topic,
@@ -138,9 +137,9 @@ public interface Producer extends AutoCloseable {
             SendCallback callback);
 
     /**
-     * As {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
+     * Like {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
      *
-     * @param topic name
+     * @param topic the topic name
      * @param key its remaining bytes, or null; position and limit do not change
      * @param value its remaining bytes, or null; position and limit do not change
      * @param callback receives the outcome
@@ -151,12 +150,12 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     * Like {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
      *
-     * @param topic name
+     * @param topic the topic name
      * @param key its remaining bytes, or null; position and limit do not change
      * @param value its remaining bytes, or null; position and limit do not change
-     * @param headers or null
+     * @param headers the headers, or null
      * @param callback receives the outcome
      */
     default void sendBuffer(
@@ -174,10 +173,10 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
+     * Like {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
      *
-     * @param topic name
-     * @param partition from 0
+     * @param topic the topic name
+     * @param partition the partition number
      * @param key its remaining bytes, or null; position and limit do not change
      * @param value its remaining bytes, or null; position and limit do not change
      * @param callback receives the outcome
@@ -192,13 +191,13 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     * Like {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
      *
-     * @param topic name
-     * @param partition from 0
+     * @param topic the topic name
+     * @param partition the partition number
      * @param key its remaining bytes, or null; position and limit do not change
      * @param value its remaining bytes, or null; position and limit do not change
-     * @param headers or null
+     * @param headers the headers, or null
      * @param callback receives the outcome
      */
     default void sendBuffer(
@@ -218,9 +217,9 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
+     * Like {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
      *
-     * @param topic name
+     * @param topic the topic name
      * @param key its bytes from index 0 to its capacity, or null
      * @param value its bytes from index 0 to its capacity, or null
      * @param callback receives the outcome
@@ -231,12 +230,12 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     * Like {@link #send(String, byte[], byte[])}, from buffers, with headers and no allocation per record.
      *
-     * @param topic name
+     * @param topic the topic name
      * @param key its bytes from index 0 to its capacity, or null
      * @param value its bytes from index 0 to its capacity, or null
-     * @param headers or null
+     * @param headers the headers, or null
      * @param callback receives the outcome
      */
     default void sendBuffer(
@@ -254,10 +253,10 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
+     * Like {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
      *
-     * @param topic name
-     * @param partition from 0
+     * @param topic the topic name
+     * @param partition the partition number
      * @param key its bytes from index 0 to its capacity, or null
      * @param value its bytes from index 0 to its capacity, or null
      * @param callback receives the outcome
@@ -272,13 +271,13 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * As {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
+     * Like {@link #send(String, int, byte[], byte[])}, from buffers, with headers and no allocation per record.
      *
-     * @param topic name
-     * @param partition from 0
+     * @param topic the topic name
+     * @param partition the partition number
      * @param key its bytes from index 0 to its capacity, or null
      * @param value its bytes from index 0 to its capacity, or null
-     * @param headers or null
+     * @param headers the headers, or null
      * @param callback receives the outcome
      */
     default void sendBuffer(
@@ -300,7 +299,7 @@ public interface Producer extends AutoCloseable {
     /**
      * Sends part of a buffer, without a key, to the next partition in turn, with no allocation per record.
      *
-     * @param topic name
+     * @param topic the topic name
      * @param value buffer that holds the value
      * @param index of its first byte
      * @param length in bytes
@@ -315,8 +314,8 @@ public interface Producer extends AutoCloseable {
     /**
      * Sends part of a buffer, without a key, to a given partition, with no allocation per record.
      *
-     * @param topic name
-     * @param partition from 0
+     * @param topic the topic name
+     * @param partition the partition number
      * @param value buffer that holds the value
      * @param index of its first byte
      * @param length in bytes
@@ -356,17 +355,17 @@ public interface Producer extends AutoCloseable {
     }
 
     /**
-     * Sends what is collected without waiting for linger, and waits until everything sent before this call is
-     * completed. Ends within the delivery timeout. Must not be called from a callback.
+     * Sends buffered records immediately and waits until all earlier sends are complete. Returns within the delivery
+     * timeout. Must not be called from a callback.
      */
     void flush();
 
     /**
-     * Flushes, then closes. Ends within the delivery timeout; idempotent. Nothing is completed after it has returned,
-     * whoever closes at the same time. The client stays open. What is still under way when the client itself is closed
-     * fails with {@link ClientClosedException}.
+     * Flushes and closes the producer, within the delivery timeout. Idempotent. No send completes after this method
+     * returns, even if several threads call it. The client stays open; closing the client instead fails incomplete
+     * sends with {@link ClientClosedException}.
      *
-     * @throws IllegalStateException if it is called from a callback, which it would wait for; nothing is closed then
+     * @throws IllegalStateException if called from a callback, which would deadlock; the producer stays open
      * @throws TidemarkException if the wait is interrupted; the producer then delivers its records and closes in the
      *     background, and another call waits for that
      */

@@ -6,20 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Configuration of a {@link Producer}. Immutable; made by {@link #builder()}.
+ * The immutable configuration of a {@link Producer}. Create one with {@link #builder()}.
  *
- * @param acks when an append counts as done; default ALL
- * @param deliveryTimeout time from a send until the record has failed for want of an answer, retries included;
- *     default 2 min
- * @param linger time that a batch waits for more records before it may be sent; default none, since batches fill
- *     anyway while five are under way
- * @param batchBytes size at which a batch is full, and the largest record with its overhead; default 64 KiB
- * @param bufferBytes memory for records that are not completed yet; default 32 MiB
- * @param blockTimeout longest time that a send waits for memory, or for the first metadata of a topic; default 60 s
- * @param idempotent whether repeated batches are stored once; needs acks ALL, and is off with other acks; default true
- * @param compression how the records of a batch are compressed, on the client's thread; a batch that would not become
- *     smaller is sent as it is; default NONE. SNAPPY, LZ4 and ZSTD need their libraries here, at the brokers and at
- *     those who read
+ * @param acks the required acknowledgement; default ALL
+ * @param deliveryTimeout the maximum time from a send to its completion, including retries; default 2 min
+ * @param linger how long a batch waits for more records; default 0, because batches also fill while five are in flight
+ * @param batchBytes the maximum size of a batch, and so of a record with its overhead; default 64 KiB
+ * @param bufferBytes the memory for incomplete sends; default 32 MiB
+ * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s
+ * @param idempotent whether retried batches are deduplicated; applies only with acks ALL; default true
+ * @param compression the codec, applied on the client thread; default NONE. A batch that would not shrink is sent
+ *     uncompressed. SNAPPY, LZ4 and ZSTD need their libraries on producers, brokers and consumers
  */
 public record ProducerConfig(
         Acks acks,
@@ -30,16 +27,12 @@ public record ProducerConfig(
         Duration blockTimeout,
         boolean idempotent,
         Compression compression) {
-    /**
-     * A builder that holds the defaults.
-     *
-     * @return a new builder
-     */
+    /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects values; {@link #build()} checks them. Not thread-safe. */
+    /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
         private Acks acks = Acks.ALL;
         private Duration deliveryTimeout = Duration.ofMinutes(2);
@@ -52,103 +45,58 @@ public record ProducerConfig(
 
         private Builder() {}
 
-        /**
-         * Sets acks: when an append counts as done; default ALL.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the required acknowledgement. Default {@link Acks#ALL}. */
         public Builder acks(Acks value) {
             acks = value;
             return this;
         }
 
-        /**
-         * Sets deliveryTimeout: time from a send until the record has failed for want of an answer, retries included;
-         * default 2 min.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the maximum time from a send to its completion, including retries. Default 2 min. */
         public Builder deliveryTimeout(Duration value) {
             deliveryTimeout = value;
             return this;
         }
 
-        /**
-         * Sets linger: time that a batch waits for more records before it may be sent; default none, since batches
-         * fill anyway while five are under way.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets how long a batch waits for more records. Default 0. */
         public Builder linger(Duration value) {
             linger = value;
             return this;
         }
 
-        /**
-         * Sets batchBytes: size at which a batch is full, and the largest record with its overhead; default 64 KiB.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the maximum size of a batch, and so of a record with its overhead: 1 KiB to 8 MiB, default 64 KiB. */
         public Builder batchBytes(int value) {
             batchBytes = value;
             return this;
         }
 
-        /**
-         * Sets bufferBytes: memory for records that are not completed yet; default 32 MiB.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the memory for incomplete sends: at least one batch, default 32 MiB. */
         public Builder bufferBytes(long value) {
             bufferBytes = value;
             return this;
         }
 
-        /**
-         * Sets blockTimeout: longest time that a send waits for memory, or for the first metadata of a topic; default
-         * 60 s.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets how long a send may block for memory or a topic's first metadata. Default 60 s. */
         public Builder blockTimeout(Duration value) {
             blockTimeout = value;
             return this;
         }
 
-        /**
-         * Sets idempotent: whether repeated batches are stored once; needs acks ALL, and is off with other acks;
-         * default true.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets whether retried batches are deduplicated. Applies only with {@link Acks#ALL}; default true. */
         public Builder idempotent(boolean value) {
             idempotent = value;
             return this;
         }
 
-        /**
-         * Sets compression: how the records of a batch are compressed; default NONE.
-         *
-         * @param value the new value
-         * @return this
-         */
+        /** Sets the compression codec. Default {@code NONE}. */
         public Builder compression(Compression value) {
             compression = value;
             return this;
         }
 
         /**
-         * Checks all values.
+         * Validates the values and returns the configuration.
          *
-         * @return the configuration
-         * @throws IllegalArgumentException naming every value that is not allowed
+         * @throws IllegalArgumentException listing every invalid value
          */
         public ProducerConfig build() {
             List<String> problems = new ArrayList<>();

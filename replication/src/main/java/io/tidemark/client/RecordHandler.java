@@ -1,11 +1,10 @@
 package io.tidemark.client;
 
-/** Takes records in place, without a copy. */
+/** Receives consumed records without copying them. */
 @FunctionalInterface
 public interface RecordHandler {
     /**
-     * Takes the next record of a partition. If this throws, the record counts as not handed over: the next poll begins
-     * with it again.
+     * Handles the next record of a partition. If this method throws, the next poll delivers the record again.
      *
      * @param record valid during this call only
      */

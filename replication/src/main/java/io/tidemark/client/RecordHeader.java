@@ -8,30 +8,22 @@ public final class RecordHeader {
     private final byte @Nullable [] value;
 
     /**
-     * Holds a header.
+     * Creates a header.
      *
-     * @param key its name, which other headers of the record may have too
-     * @param value or null if there is none
+     * @param key the key, which need not be unique within a record
+     * @param value the value, or null
      */
     public RecordHeader(String key, byte @Nullable [] value) {
         this.key = key;
         this.value = value;
     }
 
-    /**
-     * The name.
-     *
-     * @return maybe empty
-     */
+    /** Returns the key, which may be empty. */
     public String key() {
         return key;
     }
 
-    /**
-     * The value.
-     *
-     * @return the array itself, or null if there is no value
-     */
+    /** Returns the value without copying it, or null if there is none. */
     public byte @Nullable [] value() {
         return value;
     }

@@ -1,14 +1,14 @@
 package io.tidemark.client;
 
 /**
- * Where a record was put.
+ * The location of a record.
  *
- * @param topic name
- * @param partition from 0
- * @param offset of the record; {@link #NO_OFFSET} if the broker did not say (acks NONE, or a duplicate so old that its
- *     offset is not known any more)
+ * @param topic the topic name
+ * @param partition the partition number
+ * @param offset the offset; {@link #NO_OFFSET} with {@link Acks#NONE}, or for a duplicate whose offset the broker no
+ *     longer tracks
  */
 public record RecordPosition(String topic, int partition, long offset) {
-    /** Stands for an unknown offset. */
+    /** Marks an unknown offset. */
     public static final long NO_OFFSET = -1;
 }

@@ -4,102 +4,53 @@ import io.tidemark.log.HeaderCursor;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A record in place, inside the batch that carried it. Valid only during {@link RecordHandler#onRecord}. */
+/** A zero-copy view of a record in its batch. Valid only during {@link RecordHandler#onRecord}. */
 public interface RecordView {
-    /** Length that stands for an absent key or value. */
+    /** The length of a null key or value. */
     int ABSENT = -1;
 
-    /**
-     * Name of the topic.
-     *
-     * @return the name
-     */
+    /** Returns the topic name. */
     String topic();
 
-    /**
-     * Partition of the topic.
-     *
-     * @return from 0
-     */
+    /** Returns the partition number. */
     int partition();
 
-    /**
-     * Offset of the record.
-     *
-     * @return 0 or more
-     */
+    /** Returns the record's offset. */
     long offset();
 
-    /**
-     * Time of the record, as the producer set it.
-     *
-     * @return milliseconds since 1970
-     */
+    /** Returns the record's timestamp in epoch milliseconds. */
     long timestamp();
 
-    /**
-     * Buffer that holds key and value, and other records around them.
-     *
-     * @return the buffer, borrowed; read only
-     */
+    /** Returns the buffer that holds the key and value, among other records. Do not modify or retain it. */
     DirectBuffer buffer();
 
-    /**
-     * Where the key starts in {@link #buffer()}.
-     *
-     * @return index; meaningless if there is no key
-     */
+    /** Returns the index of the key in {@link #buffer()}; undefined if there is no key. */
     int keyIndex();
 
-    /**
-     * Length of the key.
-     *
-     * @return bytes, or {@link #ABSENT}
-     */
+    /** Returns the key length in bytes, or {@link #ABSENT}. */
     int keyLength();
 
-    /**
-     * Where the value starts in {@link #buffer()}.
-     *
-     * @return index; meaningless if there is no value
-     */
+    /** Returns the index of the value in {@link #buffer()}; undefined if there is no value. */
     int valueIndex();
 
-    /**
-     * Length of the value.
-     *
-     * @return bytes, or {@link #ABSENT}
-     */
+    /** Returns the value length in bytes, or {@link #ABSENT}. */
     int valueLength();
 
-    /**
-     * Number of headers.
-     *
-     * @return 0 or more
-     */
+    /** Returns the number of headers. */
     int headersCount();
 
     /**
-     * A cursor before the first header, borrowed. There is one: asking again begins anew.
-     *
-     * @return the headers, in the order in which they were added
+     * Returns a cursor over the headers, in the order they were added. Each call resets the same cursor to before the
+     * first header.
      */
     HeaderCursor headers();
 
-    /**
-     * The key, copied.
-     *
-     * @return a new array, or null if there is no key
-     */
+    /** Returns a copy of the key, or null if there is none. */
     default byte @Nullable [] key() {
         return copy(keyIndex(), keyLength());
     }
 
-    /**
-     * The value, copied.
-     *
-     * @return a new array, or null if there is no value
-     */
+    /** Returns a copy of the value, or null if there is none. */
     default byte @Nullable [] value() {
         return copy(valueIndex(), valueLength());
     }

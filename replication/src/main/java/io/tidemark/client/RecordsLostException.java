@@ -3,10 +3,10 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 
 /**
- * Records that this consumer was handed over are not in the log any more: nobody who had them could lead, and the topic
- * allows that another replica does ({@code unclean.leader.election.enable}), or an operator ordered it. Other records
- * may stand at their offsets by now. The consumer goes on only after a seek: to {@link #fromOffset} to read what took
- * their place, or to the end. What it made of the lost records is for its owner to undo.
+ * Thrown when records that this consumer has already delivered were lost in an unclean leader election, allowed by
+ * {@code unclean.leader.election.enable} or requested by an operator. Their offsets may now hold other records.
+ *
+ * <p>To continue, seek to {@link #fromOffset} or to the end. The application must undo any effects of the lost records.
  */
 public final class RecordsLostException extends TidemarkException {
     private static final long serialVersionUID = 1L;
@@ -17,19 +17,19 @@ public final class RecordsLostException extends TidemarkException {
     private final long toOffset;
 
     /**
-     * Says which records it is.
+     * Creates an exception.
      *
-     * @param topic name
-     * @param partition from 0
-     * @param fromOffset first offset that was read and is lost
-     * @param toOffset end of what was read
+     * @param topic the topic name
+     * @param partition the partition number
+     * @param fromOffset the first consumed offset that was lost
+     * @param toOffset the end of the consumed range, exclusive
      */
     public RecordsLostException(String topic, int partition, long fromOffset, long toOffset) {
         super(
                 ErrorCode.RECORDS_LOST,
-                "records that were read are lost, a leader was elected that did not have them: topic=" + topic
+                "consumed records were lost in an unclean leader election: topic=" + topic
                         + ", partition=" + partition + ", lostFrom=" + fromOffset + ", position=" + toOffset
-                        + "; seek to " + fromOffset + " to read what took their place, or to the end",
+                        + "; seek to " + fromOffset + " to read the records that replaced them, or to the end",
                 null);
         this.topic = topic;
         this.partition = partition;
@@ -37,38 +37,22 @@ public final class RecordsLostException extends TidemarkException {
         this.toOffset = toOffset;
     }
 
-    /**
-     * Name of the topic.
-     *
-     * @return the name
-     */
+    /** Returns the topic name. */
     public String topic() {
         return topic;
     }
 
-    /**
-     * Partition of the topic.
-     *
-     * @return from 0
-     */
+    /** Returns the partition number. */
     public int partition() {
         return partition;
     }
 
-    /**
-     * First offset at which what was read is lost.
-     *
-     * @return inclusive
-     */
+    /** Returns the first consumed offset that was lost. */
     public long fromOffset() {
         return fromOffset;
     }
 
-    /**
-     * End of what was read.
-     *
-     * @return exclusive; what lies beyond was never handed over
-     */
+    /** Returns the end of the consumed range, exclusive. */
     public long toOffset() {
         return toOffset;
     }

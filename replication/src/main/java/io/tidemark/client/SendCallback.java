@@ -3,16 +3,16 @@ package io.tidemark.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears the outcome of one record. Called exactly once, on the client's thread, per partition in the order of sending,
- * and with none of the client's locks held: it may send again, but must not block.
+ * Receives the outcome of one record. Called exactly once, on the client thread, in send order per partition, with no
+ * client lock held. It may send again but must not block.
  */
 @FunctionalInterface
 public interface SendCallback extends OffsetCallback {
     /**
-     * The outcome is known, or known to stay unknown.
+     * Called when the send completes.
      *
-     * @param position where the record was put; null if it failed
-     * @param failure why it failed; null if it was put
+     * @param position the record's location, or null on failure
+     * @param failure the error, or null on success
      */
     void onDone(@Nullable RecordPosition position, @Nullable TidemarkException failure);
 

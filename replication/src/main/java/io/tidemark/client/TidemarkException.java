@@ -3,7 +3,7 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** An operation of the client failed. Subclasses exist where callers branch. */
+/** Thrown when a client operation fails. Subclasses mark the failures that callers usually handle separately. */
 public class TidemarkException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -11,11 +11,11 @@ public class TidemarkException extends RuntimeException {
     private final boolean outcomeUnknown;
 
     /**
-     * Says what failed.
+     * Creates an exception.
      *
-     * @param reason kind of failure
-     * @param text what, where and what to do
-     * @param cause or null
+     * @param reason the error code
+     * @param text the detail message
+     * @param cause the cause, or null
      */
     public TidemarkException(ErrorCode reason, String text, @Nullable Throwable cause) {
         this(reason, text, cause, false);
@@ -35,27 +35,19 @@ public class TidemarkException extends RuntimeException {
         this.reason = reason;
     }
 
-    /**
-     * Kind of failure.
-     *
-     * @return a code other than NONE
-     */
+    /** Returns the error code, which is never {@code NONE}. */
     public ErrorCode reason() {
         return reason;
     }
 
-    /**
-     * Whether the same call may succeed later.
-     *
-     * @return false if the failure stays until something is changed
-     */
+    /** Returns whether the same call may succeed later. */
     public boolean retriable() {
         return reason.retriable();
     }
 
     /**
-     * Whether the failed send or admin call may have taken effect, or still may. Sending the record again can then
-     * store it twice.
+     * Returns whether the failed send or admin call may have taken effect, or still may. Sending the record again can
+     * then store it twice.
      *
      * @return false if the record was not stored, or the change was not made, and never will be
      */

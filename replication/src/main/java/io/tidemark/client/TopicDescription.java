@@ -5,22 +5,16 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * State of a topic as a broker knows it.
+ * One broker's view of a topic.
  *
- * @param name of the topic
- * @param topicId differs between a topic and one created later under the same name
- * @param partitions in order of their numbers
- * @param settings what the topic keeps differently from the brokers' defaults: texts by name, sorted; -1 for no limit
+ * @param name the topic name
+ * @param topicId distinguishes the topic from others created under the same name
+ * @param partitions the partitions, in order
+ * @param settings the overrides of broker defaults, sorted by key; -1 means no limit
  */
 public record TopicDescription(
         String name, UUID topicId, List<PartitionDescription> partitions, Map<String, String> settings) {
-    /**
-     * A topic that keeps everything as the brokers do.
-     *
-     * @param name of the topic
-     * @param topicId its id
-     * @param partitions in order of their numbers
-     */
+    /** Creates the description of a topic without overrides. */
     public TopicDescription(String name, UUID topicId, List<PartitionDescription> partitions) {
         this(name, topicId, partitions, Map.of());
     }

@@ -2,15 +2,11 @@ package io.tidemark.client;
 
 import io.tidemark.wire.ErrorCode;
 
-/** No broker that was asked knows the topic. */
+/** Thrown when none of the queried brokers has metadata for the topic. */
 public final class UnknownTopicException extends TidemarkException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Says what failed.
-     *
-     * @param text what, where and what to do
-     */
+    /** Creates an exception with a detail message. */
     public UnknownTopicException(String text) {
         super(ErrorCode.UNKNOWN_TOPIC, text, null);
     }

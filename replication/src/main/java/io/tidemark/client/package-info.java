@@ -1,9 +1,9 @@
 /**
- * The client library: produce, consume, administer.
+ * The producer, consumer and admin API.
  *
- * <p>Entry: {@link io.tidemark.client.Client#connect(String)}. A client owns one thread, an agent that drives all its
- * connections; a {@link io.tidemark.client.Producer} and an {@link io.tidemark.client.Admin} may be used by any
- * thread, a {@link io.tidemark.client.Consumer} by one at a time.
+ * <p>Start with {@link io.tidemark.client.Client#connect(String)}. Each client has one thread for all its connections.
+ * {@link io.tidemark.client.Producer} and {@link io.tidemark.client.Admin} are thread-safe; a {@link
+ * io.tidemark.client.Consumer} must be used by one thread at a time.
  */
 @NullMarked
 package io.tidemark.client;

@@ -4,45 +4,29 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayDeque;
 
-/**
- * Direct memory of one size, in which frames are collected before they are written. Used again and again; owned by the
- * transport's thread, and empty after {@link #close()}.
- */
+/** A pool of equally sized direct buffers for outgoing frames. Transport thread only. */
 final class ChunkPool {
-    /** Size of a chunk: what one system call usually takes. */
+    /** About as much as one system call writes. */
     static final int CHUNK_BYTES = 64 * 1024;
 
-    /** Most free chunks kept; what comes back beyond is freed. */
+    /** The maximum number of pooled chunks; any more are freed. */
     static final int FREE_MAX = 64;
 
     private final ByteBufAllocator allocator;
     private final ArrayDeque<ByteBuf> free = new ArrayDeque<>();
     private boolean closed;
 
-    /**
-     * A pool without chunks.
-     *
-     * @param allocator gives the memory
-     */
     ChunkPool(ByteBufAllocator allocator) {
         this.allocator = allocator;
     }
 
-    /**
-     * An empty chunk, to be given back.
-     *
-     * @return a chunk with one reference
-     */
+    /** Returns an empty chunk with a reference count of 1, which the caller must return. */
     ByteBuf acquire() {
         final ByteBuf chunk = free.pollFirst();
         return chunk != null ? chunk : allocator.directBuffer(CHUNK_BYTES, CHUNK_BYTES);
     }
 
-    /**
-     * Takes a chunk back that nobody else refers to.
-     *
-     * @param chunk with one reference
-     */
+    /** Recycles a chunk whose reference count is 1. */
     void giveBack(ByteBuf chunk) {
         if (closed || free.size() == FREE_MAX) {
             chunk.release();
@@ -51,7 +35,7 @@ final class ChunkPool {
         }
     }
 
-    /** Frees the chunks, and from now on those that come back. */
+    /** Frees the pooled chunks. Chunks returned later are freed too. */
     void close() {
         closed = true;
         free.forEach(ByteBuf::release);

@@ -1,17 +1,9 @@
 package io.tidemark.transport;
 
-/**
- * Nobody listens at the address: the operating system of the peer refused the connection. Evidence of a dead process.
- */
+/** Reports that the peer's operating system refused the connection, which is evidence that the process has exited. */
 public final class ConnectionRefusedException extends TransportException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Says who was not there.
-     *
-     * @param text naming the address
-     * @param cause as the operating system reported it
-     */
     public ConnectionRefusedException(String text, Throwable cause) {
         super(text, cause);
     }

@@ -9,11 +9,11 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Cuts the stream of one connection into frames. Frames that lie whole in the bytes received are handed over in place;
- * one that is cut by the end of a read is gathered in a buffer of the connection, so that its bytes are copied once.
+ * Splits a connection's byte stream into frames. Complete frames are delivered in place; a frame that spans reads is
+ * copied once into a gather buffer.
  *
- * <p>While the sink takes no frames the bytes that arrive are kept, at most those of one read beyond a partial frame,
- * since reading is off then.
+ * <p>While the sink is paused, incoming bytes are buffered. Reading is paused too, so this is at most a partial frame
+ * plus one read.
  */
 final class FrameAssembler {
     /** A gather buffer of at most this size is kept for the next frame; a larger one is left to the collector. */
@@ -27,24 +27,15 @@ final class FrameAssembler {
     private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
     private int gathered;
 
-    /**
-     * An assembler without bytes.
-     *
-     * @param frameLengthMax largest frame length accepted
-     * @param sink takes the frames
-     */
     FrameAssembler(int frameLengthMax, FrameSink sink) {
         this.frameLengthMax = frameLengthMax;
         this.sink = sink;
     }
 
     /**
-     * Takes the next bytes of the stream.
+     * Consumes the next bytes. The chunk must be backed by a byte buffer or an array.
      *
-     * @param chunk that holds them; with a byte buffer or an array behind it
-     * @param index where they start
-     * @param length how many there are
-     * @throws WireFormatException if a length in them is out of range; the connection must be closed then
+     * @throws WireFormatException if a length is out of range; the caller must close the connection
      */
     void onBytes(DirectBuffer chunk, int index, int length) {
         final int limit = index + length;
@@ -65,7 +56,7 @@ final class FrameAssembler {
     }
 
     /**
-     * Hands over the whole frames that were kept while the sink took none.
+     * Delivers the complete frames that were buffered while the sink was paused.
      *
      * @throws WireFormatException as {@link #onBytes}
      */
@@ -79,20 +70,12 @@ final class FrameAssembler {
         shrink();
     }
 
-    /**
-     * Whether bytes are kept.
-     *
-     * @return true while part of a frame, or frames that the sink did not take, are kept
-     */
+    /** Returns whether partial or undelivered frames are buffered. */
     boolean hasGathered() {
         return gathered > 0;
     }
 
-    /**
-     * Gives away the bytes that are kept.
-     *
-     * @return a copy, maybe empty; nothing is kept any more
-     */
+    /** Returns a copy of the buffered bytes and clears the buffer. */
     DirectBuffer takeGathered() {
         final byte[] taken = new byte[gathered];
         gather.getBytes(0, taken);
@@ -109,7 +92,7 @@ final class FrameAssembler {
             gather(chunk, at, count);
             at += count;
             if (gathered >= Integer.BYTES && gathered == firstFrameEnd()) {
-                // Cleared first: whatever the handler does or throws, the frame is not handed over twice.
+                // Clear first, so that the frame is not delivered twice whatever the handler does.
                 gathered = 0;
                 deliver(gather, 0, gather.getInt(0, BYTE_ORDER));
                 shrink();
@@ -156,7 +139,7 @@ final class FrameAssembler {
         if (needed <= gather.capacity()) {
             return;
         }
-        // Grows with the bytes that came, not with the length that the peer claims.
+        // Grow with the bytes received, not with the length that the peer declares.
         final byte[] grown = new byte[Math.max(GATHER_MIN, Math.max(needed, 2 * gather.capacity()))];
         gather.getBytes(0, grown, 0, gathered);
         gather.wrap(grown);

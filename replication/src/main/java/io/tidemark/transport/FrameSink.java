@@ -1,18 +1,10 @@
 package io.tidemark.transport;
 
-/** Where a {@link FrameAssembler} hands frames over. */
+/** Receives frames from a {@link FrameAssembler}. */
 interface FrameSink {
-    /**
-     * Whether the next frame may be handed over.
-     *
-     * @return false while reading is off, and for good once the connection is closed
-     */
+    /** Returns false while reading is paused and after the connection has closed. */
     boolean takesFrames();
 
-    /**
-     * Takes a frame.
-     *
-     * @param frame valid during this call only
-     */
+    /** Handles a frame, which is valid only during this call. */
     void onFrame(Frame frame);
 }

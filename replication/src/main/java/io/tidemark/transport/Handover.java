@@ -5,14 +5,11 @@ import java.util.function.Function;
 import org.agrona.DirectBuffer;
 
 /**
- * A connection on its way from one transport to another: it belongs to neither, and is not read.
+ * A connection in transit between two transports. Its channel is not registered with any event loop.
  *
- * @param channel not registered with any loop
- * @param receive what the channel reads by
- * @param peer its remote address
- * @param first the frame that the new handler is given first
- * @param rest bytes that were read behind it
- * @param acceptor gives the new handler
+ * @param first the first frame for the new handler
+ * @param rest the bytes already read after that frame
+ * @param acceptor creates the new handler
  */
 record Handover(
         Channel channel,

@@ -49,15 +49,6 @@ final class NettyConnection implements Connection, FrameSink {
     private boolean isLeaving;
     private @Nullable Throwable cause;
 
-    /**
-     * A connection that is not open yet.
-     *
-     * @param transport that it belongs to
-     * @param id number of it
-     * @param channel new, not registered
-     * @param receive what the channel reads by
-     * @param remoteAddress of the peer as far as it is known
-     */
     NettyConnection(
             NettyTransport transport, long id, Channel channel, ReceiveAllocator receive, String remoteAddress) {
         this.transport = transport;
@@ -70,11 +61,6 @@ final class NettyConnection implements Connection, FrameSink {
         channel.closeFuture().addListener(onClose);
     }
 
-    /**
-     * Sets who hears of the connection.
-     *
-     * @param value the handler
-     */
     void handler(ConnectionHandler value) {
         handler = value;
     }
@@ -87,11 +73,7 @@ final class NettyConnection implements Connection, FrameSink {
         return known;
     }
 
-    /**
-     * The channel's handler, to be put into its pipeline.
-     *
-     * @return a handler for this connection only
-     */
+    /** Returns the handler to add to this channel's pipeline. */
     ChannelInboundHandlerAdapter events() {
         return new Events();
     }
@@ -187,7 +169,7 @@ final class NettyConnection implements Connection, FrameSink {
         reading = on;
         channel.config().setAutoRead(on);
         if (on && assembler.hasGathered() && !resumeDeferred) {
-            // Not from here: the caller may be anywhere in its own work.
+            // Defer, to avoid re-entering the caller.
             resumeDeferred = true;
             transport.defer(this::resume);
         }
@@ -220,13 +202,13 @@ final class NettyConnection implements Connection, FrameSink {
         isLeaving = true;
         final Frame first = frame.copy();
         channel.config().setAutoRead(false);
-        // Netty does it after the events of this round, so that no read of this channel is under way then.
+        // Netty deregisters after the current events, so no read is in progress by then.
         final ChannelFuture unused = channel.deregister().addListener(done -> leave(next, first, acceptor));
     }
 
     private void leave(NettyTransport next, Frame first, Function<Connection, ConnectionHandler> acceptor) {
         if (state != State.OPEN) {
-            // It was closed meanwhile, which the handler hears of.
+            // Closed meanwhile; the handler is notified separately.
             return;
         }
         channel.closeFuture().removeListener(onClose);
@@ -235,12 +217,7 @@ final class NettyConnection implements Connection, FrameSink {
         onChannelClosed();
     }
 
-    /**
-     * Begins with what another transport had read.
-     *
-     * @param first frame for the handler
-     * @param rest bytes that came behind it
-     */
+    /** Delivers the frame and the remaining bytes that the previous transport had read. */
     void goOn(Frame first, DirectBuffer rest) {
         open();
         try {
@@ -265,17 +242,13 @@ final class NettyConnection implements Connection, FrameSink {
     }
 
     private void closeChannel() {
-        // The close future, which has a listener, tells the same as this one.
+        // The listener on the close future handles the result.
         final ChannelFuture unused = channel.close();
     }
 
-    /**
-     * Closes because of a failure, which the handler is told if it is the first one and we did not close before.
-     *
-     * @param failure why
-     */
+    /** Closes after a failure. The handler receives the first failure, unless a local close preceded it. */
     void closeFor(Throwable failure) {
-        // Netty may tell of the close before it tells why.
+        // Netty may report the close before its cause.
         if (!closedByUs && cause == null) {
             cause = failure;
         }
@@ -297,8 +270,7 @@ final class NettyConnection implements Connection, FrameSink {
             return;
         }
         state = State.CLOSED;
-        // Later: Netty drops what it holds after it has told of the close, and the handler must not be called from
-        // inside a call of its own.
+        // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
             sendBuffer.release();
             transport.onConnectionClosed(this);
@@ -324,7 +296,7 @@ final class NettyConnection implements Connection, FrameSink {
         }
     }
 
-    /** Hears Netty's events. What it throws comes back to {@link #exceptionCaught}. */
+    /** Handles Netty's events. Exceptions thrown here reach {@link #exceptionCaught}. */
     private final class Events extends ChannelInboundHandlerAdapter {
         @Override
         public void channelActive(ChannelHandlerContext context) {

@@ -40,13 +40,11 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TCP by Netty, without a thread of Netty's: the event loop runs inside {@link #poll()} and {@link #park(long)} of the
- * owner's thread, over native epoll where there is one, else over NIO. It starts no thread and keeps no memory after
- * {@link #close()}.
+ * A TCP transport that runs Netty's event loop on the owner's thread, inside {@link #poll()} and {@link #park(long)}.
+ * Uses native epoll if available, otherwise NIO. Starts no thread and holds no memory after {@link #close()}.
  *
- * <p>A wake-up sets a flag which only {@link #park(long)} takes back, and puts a task into the loop: Netty's own
- * wake-up is lost when nobody waits at that moment. The flag, not the task, is what makes it sticky, since {@link
- * #poll()} runs the task too.
+ * <p>Netty's own wake-up is lost if no thread is waiting. A wake-up therefore queues a task and also sets a flag that
+ * only {@link #park(long)} clears, because {@link #poll()} may consume the task.
  */
 public final class NettyTransport implements Transport {
     private static final int BACKLOG = 1024;
@@ -68,12 +66,7 @@ public final class NettyTransport implements Transport {
     private boolean closed;
     private @Nullable Throwable failure;
 
-    /**
-     * Opens a transport for the calling thread.
-     *
-     * @param name of the owner, for messages
-     * @param frameLengthMax largest frame length sent and accepted
-     */
+    /** Opens a transport for the calling thread. */
     public NettyTransport(String name, int frameLengthMax) {
         this.name = name;
         this.frameLengthMax = frameLengthMax;
@@ -82,32 +75,17 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Makes a thread for an agent that has such a transport. Netty uses its objects again on threads of this kind only;
-     * on any other it makes one for each write.
-     *
-     * @param name of the thread
-     * @param task what it runs
-     * @return the thread, not started
+     * Creates an unstarted thread for a transport's owner. Netty recycles objects only on such threads, and allocates
+     * for each write on others.
      */
     public static Thread newThread(String name, Runnable task) {
         return new FastThreadLocalThread(task, name);
     }
 
-    /**
-     * Opens such transports with the default frame limit.
-     *
-     * @return a factory that any number of agents may use
-     */
     public static TransportFactory factory() {
         return factory(FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT);
     }
 
-    /**
-     * Opens such transports.
-     *
-     * @param frameLengthMax largest frame length sent and accepted
-     * @return a factory that any number of agents may use
-     */
     public static TransportFactory factory(int frameLengthMax) {
         return name -> new NettyTransport(name, frameLengthMax);
     }
@@ -145,7 +123,7 @@ public final class NettyTransport implements Transport {
     }
 
     private static void awake() {
-        // Being run is all that it is for.
+        // Running this task is enough to wake the loop.
     }
 
     private int run(long waitNs) {
@@ -261,7 +239,7 @@ public final class NettyTransport implements Transport {
         }
         final String text =
                 cause instanceof UnresolvedAddressException ? "unknown host" : String.valueOf(cause.getMessage());
-        // Only what surely is a refusal counts as one: it is taken as evidence that the process is dead.
+        // Match only definite refusals, because they count as evidence that the process has exited.
         if (cause instanceof ConnectException && (text.contains("refused") || text.contains("error(-111)"))) {
             return new ConnectionRefusedException("connection refused: address=" + peer, cause);
         }
@@ -283,11 +261,7 @@ public final class NettyTransport implements Transport {
         return connection;
     }
 
-    /**
-     * Takes over a connection that another transport accepted. Any thread.
-     *
-     * @param handover the connection; closed if this transport is
-     */
+    /** Takes over a connection from another transport, or closes it if this one is closed. Thread-safe. */
     void adopt(Handover handover) {
         try {
             loop.execute(() -> arrive(handover));
@@ -318,29 +292,16 @@ public final class NettyTransport implements Transport {
         channel.unsafe().register(loop, registered);
     }
 
-    /**
-     * Forgets a connection that is closed.
-     *
-     * @param connection of this transport
-     */
     void onConnectionClosed(NettyConnection connection) {
         connections.remove(connection);
     }
 
-    /**
-     * Runs something after the network events of this or the next round.
-     *
-     * @param task to run on the owner's thread
-     */
+    /** Runs a task on the owner's thread after the network events of this or the next cycle. */
     void defer(Runnable task) {
         deferred.add(task);
     }
 
-    /**
-     * Keeps what a handler threw, to be thrown to the owner; later ones are added to the first as suppressed.
-     *
-     * @param thrown by a handler
-     */
+    /** Stores a handler's exception for rethrowing to the owner. Later ones are added as suppressed. */
     void fail(Throwable thrown) {
         if (failure == null) {
             failure = thrown;
@@ -349,55 +310,32 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /**
-     * Whether the loop runs, so that handlers may be called.
-     *
-     * @return true inside {@link #poll()} and {@link #park(long)}
-     */
+    /** Returns true inside {@link #poll()} and {@link #park(long)}, where handlers may be called. */
     boolean isRunning() {
         return running;
     }
 
-    /**
-     * Memory for frames to be sent.
-     *
-     * @return the pool of this transport
-     */
     ChunkPool chunks() {
         return chunks;
     }
 
-    /**
-     * The bytes of the read that is being handled.
-     *
-     * @return the view of the receive buffer
-     */
+    /** Returns the bytes of the current read. */
     DirectBuffer received() {
         return receiveBuffer.view();
     }
 
-    /**
-     * Largest frame length sent and accepted.
-     *
-     * @return bytes
-     */
     int frameLengthMax() {
         return frameLengthMax;
     }
 
-    /**
-     * Direct memory that this transport holds now.
-     *
-     * @return bytes; 0 after {@link #close()}
-     */
+    /** Returns the direct memory in use; 0 after {@link #close()}. */
     long directMemoryBytes() {
         return allocator.metric().usedDirectMemory();
     }
 
-    /** Checks that the owner's thread calls. */
     void checkOwner() {
         if (!loop.inEventLoop(Thread.currentThread())) {
-            throw new IllegalStateException("transport used by another thread than its owner: transport=" + name
+            throw new IllegalStateException("transport used by a thread other than its owner: transport=" + name
                     + ", thread=" + Thread.currentThread().getName());
         }
     }
@@ -449,19 +387,13 @@ public final class NettyTransport implements Transport {
             try {
                 runDeferred();
             } catch (RuntimeException e) {
-                // The others must hear of their end all the same; thrown when all have.
+                // Notify the remaining handlers first, then rethrow.
                 fail(e);
             }
         }
     }
 
-    /**
-     * An address as people write it.
-     *
-     * @param address of a peer, or null if it is gone
-     * @param otherwise what to say then
-     * @return host:port
-     */
+    /** Formats an address as {@code host:port}, or returns {@code otherwise} if it is null. */
     static String text(@Nullable SocketAddress address, String otherwise) {
         if (address instanceof InetSocketAddress inet) {
             return inet.getAddress().getHostAddress() + ":" + inet.getPort();

@@ -6,31 +6,21 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 
 /**
- * Has one channel read into the buffer of the transport that it belongs to. Netty asks a channel's allocator for its
- * handle once, so that a channel which changes its transport keeps the handle, and the handle another buffer. Owned by
- * the transport's thread.
+ * Makes a channel read into its transport's buffer. Netty requests the allocator's handle only once, so a channel that
+ * changes transport keeps the handle and switches the buffer. Transport thread only.
  */
 final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
-    /** Reads of one connection in a row, before the others have their turn. */
+    /** The maximum consecutive reads of one connection, for fairness. */
     private static final int READS_MAX = 4;
 
     private ReceiveBuffer buffer;
 
-    /**
-     * Reads into a buffer.
-     *
-     * @param buffer of the transport
-     */
     ReceiveAllocator(ReceiveBuffer buffer) {
         super(READS_MAX);
         this.buffer = buffer;
     }
 
-    /**
-     * Reads into another buffer from now on.
-     *
-     * @param next of the transport that took the channel over
-     */
+    /** Switches to the buffer of the transport that adopted the channel. */
     void readInto(ReceiveBuffer next) {
         buffer = next;
     }

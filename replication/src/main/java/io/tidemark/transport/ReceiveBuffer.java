@@ -6,45 +6,30 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The one buffer into which a transport reads, whatever the connection: its bytes are handled before the next read
- * begins, so one is enough and nothing is allocated per read.
+ * The read buffer shared by all connections of a transport. Each read is handled before the next, so reads allocate
+ * nothing.
  */
 final class ReceiveBuffer {
-    /** Bytes read at once at most. */
     static final int CAPACITY = 256 * 1024;
 
     private final ByteBuf bytes;
     private final UnsafeBuffer view;
 
-    /**
-     * A buffer.
-     *
-     * @param allocator gives the memory
-     */
     ReceiveBuffer(ByteBufAllocator allocator) {
         bytes = allocator.directBuffer(CAPACITY, CAPACITY);
         view = new UnsafeBuffer(bytes.nioBuffer(0, CAPACITY));
     }
 
-    /**
-     * The bytes as our code sees them.
-     *
-     * @return the same indices as Netty's buffer
-     */
+    /** Returns a view with the same indices as Netty's buffer. */
     DirectBuffer view() {
         return view;
     }
 
-    /** Frees the memory. */
     void release() {
         bytes.release();
     }
 
-    /**
-     * Lends the memory to one read.
-     *
-     * @return an empty buffer, to be released before the next read
-     */
+    /** Returns the cleared buffer, which must be released before the next read. */
     ByteBuf lend() {
         if (bytes.refCnt() != 1) {
             throw new IllegalStateException(

@@ -14,11 +14,10 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects what one connection sends. Headers and small payloads are copied into chunks; large slices of logs are
- * queued as they lie, between the chunks, and go out in the same gathering write.
+ * Buffers a connection's outgoing frames. Headers and small payloads are copied into chunks. Large log slices are
+ * queued in place between the chunks and sent in the same gathering write.
  *
- * <p>A chunk that was handed to Netty has two references, one of them ours; when Netty has written it, ours is the last
- * one and the chunk can be used again.
+ * <p>A chunk passed to Netty has two references. It can be reused once Netty has written it and released its reference.
  */
 final class SendBuffer {
     /** Slices up to this length are copied: that costs less than one more element of a gathering write. */
@@ -31,25 +30,12 @@ final class SendBuffer {
     private @Nullable ByteBuf current;
     private boolean dirty;
 
-    /**
-     * An empty buffer.
-     *
-     * @param channel that writes
-     * @param pool gives the chunks
-     */
     SendBuffer(Channel channel, ChunkPool pool) {
         this.channel = channel;
         this.pool = pool;
     }
 
-    /**
-     * Collects the two lengths and the header of a frame.
-     *
-     * @param header that holds it
-     * @param index where it starts
-     * @param length of it
-     * @param payloadLength bytes that the caller appends next
-     */
+    /** Writes the length fields and the header. The caller must append the payload next. */
     void beginFrame(DirectBuffer header, int index, int length, int payloadLength) {
         final ByteBuf chunk = room(HEADER_OFFSET);
         chunk.writeIntLE((int) FrameDescriptor.frameLength(length, payloadLength));
@@ -57,13 +43,6 @@ final class SendBuffer {
         copy(header, index, length);
     }
 
-    /**
-     * Collects bytes by copying them.
-     *
-     * @param source that holds them
-     * @param index where they start
-     * @param length how many there are
-     */
     void copy(DirectBuffer source, int index, int length) {
         int from = index;
         int left = length;
@@ -79,11 +58,7 @@ final class SendBuffer {
         dirty = true;
     }
 
-    /**
-     * Collects the bytes of a slice and takes its lease over.
-     *
-     * @param slice that holds a lease; holds none afterwards
-     */
+    /** Appends a slice and takes over its lease. */
     void add(LogSlice slice) {
         if (slice.length() <= COPY_MAX) {
             copy(slice.buffer(), slice.index(), slice.length());
@@ -103,7 +78,6 @@ final class SendBuffer {
         dirty = true;
     }
 
-    /** Hands everything to the operating system, as far as it takes it now. */
     void flush() {
         if (!dirty) {
             return;
@@ -114,7 +88,7 @@ final class SendBuffer {
         reclaim();
     }
 
-    /** Takes back the chunks that are written by now. */
+    /** Recycles the chunks that have been written. */
     void reclaim() {
         ByteBuf first = handedOver.peekFirst();
         while (first != null && first.refCnt() == 1) {
@@ -124,7 +98,7 @@ final class SendBuffer {
         }
     }
 
-    /** Gives the chunks back; the channel is closed, so Netty has dropped its references. */
+    /** Releases all chunks. The channel must be closed, so that Netty holds no references. */
     void release() {
         if (current != null) {
             pool.giveBack(current);

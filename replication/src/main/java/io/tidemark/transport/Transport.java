@@ -11,18 +11,12 @@ import java.util.function.Function;
  * {@link Connection} other than {@link Connection#close()} and {@link #close()}.
  */
 public interface Transport extends AutoCloseable {
-    /**
-     * Does the network's work that is ready now: reads, writes, new and ended connections. Never blocks.
-     *
-     * @return count of things done, 0 when there was nothing to do
-     */
+    /** Processes ready network events without blocking, and returns the work count. */
     int poll();
 
     /**
-     * Waits until there is work, a wake-up came since the last call of this method, or the time has passed; then does
-     * the work as {@link #poll()} does.
-     *
-     * @param timeoutNs longest wait in nanoseconds; 0 or less does not wait
+     * Waits for network events, a wake-up since the last call, or the timeout, then acts like {@link #poll()}. A
+     * timeout of 0 or less does not wait.
      */
     void park(long timeoutNs);
 
@@ -33,31 +27,24 @@ public interface Transport extends AutoCloseable {
     void wakeUp();
 
     /**
-     * Accepts connections at an address.
+     * Starts accepting connections and returns the bound address. Port 0 selects a free port.
      *
-     * @param host name or address to bind to
-     * @param port to bind to; 0 takes a free one
-     * @param acceptor gives the handler of each accepted connection
-     * @return the address bound to
-     * @throws TransportException if the address cannot be bound, naming it, the cause and what to do
+     * @throws TransportException if the address cannot be bound
      */
     InetSocketAddress listen(String host, int port, Function<Connection, ConnectionHandler> acceptor);
 
     /**
-     * Starts to connect. Ends in {@link ConnectionHandler#onOpen} or in {@link ConnectionHandler#onClosed} with the
-     * cause, which is a {@link ConnectionRefusedException} if nobody listens at the address.
+     * Starts connecting, which ends in {@link ConnectionHandler#onOpen} or {@link ConnectionHandler#onClosed}. A host
+     * name is resolved once, on this thread.
      *
-     * @param host name or address of the peer; a name is looked up on this thread, once
-     * @param port of the peer, 1 to 65535
-     * @param timeoutNs longest time that connecting may take, in nanoseconds, above 0
-     * @param handler of the connection
-     * @return the connection, not open yet; it can be closed but nothing can be sent on it
+     * @param timeoutNs the connect timeout, which must be positive
+     * @return the connection, which can be closed but cannot send until it is open
      */
     Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler);
 
     /**
      * Closes the listeners and all connections, calling {@link ConnectionHandler#onClosed} of each with no cause, and
-     * gives back descriptors and memory. Idempotent.
+     * releases descriptors and memory. Idempotent.
      */
     @Override
     void close();

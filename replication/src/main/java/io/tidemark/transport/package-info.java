@@ -1,9 +1,9 @@
 /**
- * The network as one agent sees it: connections that carry frames.
+ * Framed connections for agents. Internal: not part of the API.
  *
- * <p>{@link io.tidemark.transport.Transport} is the entry and a seam: {@code NettyTransport} speaks
- * TCP, a simulated one may stand in its place. A transport belongs to the thread that opened it, runs only when that
- * thread polls or parks in it, and calls handlers on that thread; only a wake-up may come from elsewhere.
+ * <p>{@code NettyTransport} implements {@link io.tidemark.transport.Transport} over TCP, and the simulator has its own
+ * implementation. A transport belongs to the thread that opened it, runs only while that thread polls or parks, and
+ * calls handlers on it. Other threads may only wake it.
  */
 @NullMarked
 package io.tidemark.transport;

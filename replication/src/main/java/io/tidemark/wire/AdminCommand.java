@@ -9,57 +9,31 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The content of an AdminRequest. One shape serves all operations: what each reads of it is listed in PROTOCOL.md.
- * Immutable.
+ * The immutable content of an AdminRequest. PROTOCOL.md lists the fields that each operation uses.
  *
- * @param operation number of an {@link AdminOperation}
- * @param timeoutMs how long the controller may take, in milliseconds
- * @param topic the topic that it is about, empty if there is none or there are many
- * @param settings texts by key
- * @param targets partitions, each with brokers
+ * @param operation the code of an {@link AdminOperation}
+ * @param timeoutMs the controller's time limit
+ * @param topic empty unless the operation applies to exactly one topic
  */
 public record AdminCommand(
         short operation, int timeoutMs, String topic, Map<String, String> settings, List<Target> targets) {
     /**
-     * A partition that a command names.
+     * A partition that the command applies to.
      *
-     * @param topic its topic; empty for the topic of the command
-     * @param partition its number, from 0
-     * @param brokers its replicas, the preferred leader first; empty where the operation needs none
+     * @param topic empty for the command's topic
+     * @param brokers the replicas, preferred leader first; empty if the operation needs none
      */
     public record Target(String topic, int partition, List<Integer> brokers) {
-        /**
-         * Copies the list.
-         *
-         * @param topic its topic
-         * @param partition its number
-         * @param brokers its replicas
-         */
         public Target {
             brokers = List.copyOf(brokers);
         }
     }
 
-    /**
-     * Copies the collections.
-     *
-     * @param operation number of an operation
-     * @param timeoutMs how long the controller may take
-     * @param topic the topic
-     * @param settings texts by key
-     * @param targets partitions
-     */
     public AdminCommand {
         settings = Collections.unmodifiableMap(new TreeMap<>(settings));
         targets = List.copyOf(targets);
     }
 
-    /**
-     * Writes the request.
-     *
-     * @param writer to write with
-     * @param correlationId to put into it
-     */
     public void encode(MessageWriter writer, long correlationId) {
         AdminRequestEncoder request = writer.adminRequest()
                 .correlationId(correlationId)
@@ -79,12 +53,7 @@ public record AdminCommand(
         request.topic(topic);
     }
 
-    /**
-     * Reads a request.
-     *
-     * @param request the checked message
-     * @return everything in it but the correlation id, copied
-     */
+    /** Copies everything except the correlation id out of a validated request. */
     public static AdminCommand decode(AdminRequestDecoder request) {
         short operation = request.operation();
         int timeoutMs = request.timeoutMs();

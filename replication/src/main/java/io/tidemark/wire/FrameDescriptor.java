@@ -27,24 +27,21 @@ public final class FrameDescriptor {
     /** Byte order of the lengths and of all message headers. */
     public static final ByteOrder BYTE_ORDER = ByteOrder.LITTLE_ENDIAN;
 
-    /** Index of the frame length. */
     public static final int FRAME_LENGTH_OFFSET = 0;
 
-    /** Index of the header length. */
     public static final int HEADER_LENGTH_OFFSET = 4;
 
-    /** Index of the header. */
     public static final int HEADER_OFFSET = 8;
 
-    /** Length of the SBE message header, the least that a header can be. */
+    /** The length of the SBE message header alone. */
     public static final int HEADER_LENGTH_MIN = 8;
 
     /** Largest frame length accepted and sent, unless configured otherwise: 16 MiB. */
     public static final int FRAME_LENGTH_MAX_DEFAULT = 16 * 1024 * 1024;
 
     /**
-     * Version of the protocol that both sides of a connection must speak, carried in Hello. It stays when fields are
-     * added, which only raises the version of the schema in each message's header.
+     * The protocol version in Hello, which must match on both sides. Adding fields raises only the schema version in
+     * each message header.
      */
     public static final int PROTOCOL_VERSION = 1;
 
@@ -52,39 +49,21 @@ public final class FrameDescriptor {
 
     private FrameDescriptor() {}
 
-    /**
-     * Value of the frame length field for a frame.
-     *
-     * @param headerLength bytes of the header
-     * @param payloadLength bytes of the payload, 0 for none
-     * @return bytes after the frame length field; a long, since the sum may be beyond an int
-     */
+    /** Returns the value of the frame length field, as a long because the sum may overflow an int. */
     public static long frameLength(int headerLength, long payloadLength) {
         return Integer.BYTES + (long) headerLength + payloadLength;
     }
 
-    /**
-     * Checks a frame length field before anything is allocated for it.
-     *
-     * @param frameLength value of the field
-     * @param frameLengthMax largest value accepted
-     * @throws WireFormatException if the frame cannot hold a header or is too long
-     */
+    /** Validates a frame length. Call this before allocating memory for the frame. */
     public static void checkFrameLength(int frameLength, int frameLengthMax) {
         if (frameLength < Integer.BYTES + HEADER_LENGTH_MIN || frameLength > frameLengthMax) {
             throw new WireFormatException("frame length out of range: frameLength=" + frameLength + ", allowed="
                     + (Integer.BYTES + HEADER_LENGTH_MIN) + ".." + frameLengthMax
-                    + "; the peer does not speak this protocol or sent too much at once");
+                    + "; the peer uses another protocol or sent an oversized frame");
         }
     }
 
-    /**
-     * Checks a header length field.
-     *
-     * @param headerLength value of the field
-     * @param frameLength value of the frame's length field, itself checked
-     * @throws WireFormatException if the header does not lie inside the frame
-     */
+    /** Validates that the header fits in a frame whose length is already validated. */
     public static void checkHeaderLength(int headerLength, int frameLength) {
         if (headerLength < HEADER_LENGTH_MIN || headerLength > frameLength - Integer.BYTES) {
             throw new WireFormatException("frame header length out of range: headerLength=" + headerLength
@@ -93,27 +72,13 @@ public final class FrameDescriptor {
         }
     }
 
-    /**
-     * Writes both length fields.
-     *
-     * @param buffer to write into
-     * @param index of the frame
-     * @param headerLength bytes of the header
-     * @param payloadLength bytes of the payload
-     */
     public static void putLengths(MutableDirectBuffer buffer, int index, int headerLength, int payloadLength) {
         buffer.putInt(
                 index + FRAME_LENGTH_OFFSET, Math.toIntExact(frameLength(headerLength, payloadLength)), BYTE_ORDER);
         buffer.putInt(index + HEADER_LENGTH_OFFSET, headerLength, BYTE_ORDER);
     }
 
-    /**
-     * Kind of the message whose header starts at an index.
-     *
-     * @param buffer that holds a header of at least {@link #HEADER_LENGTH_MIN} bytes
-     * @param headerIndex of the SBE message header
-     * @return the template id as sent, known or not
-     */
+    /** Returns the template id, known or not, of the SBE message header at the index. */
     public static int templateId(DirectBuffer buffer, int headerIndex) {
         return buffer.getShort(headerIndex + TEMPLATE_ID_OFFSET, BYTE_ORDER) & 0xFFFF;
     }

@@ -7,17 +7,15 @@ import java.util.List;
 import org.agrona.DirectBuffer;
 
 /**
- * What a message, or one entry of a repeating group, is made of, so that received bytes can be walked and checked
- * before a generated decoder trusts their lengths and counts.
+ * The layout of a message or group entry, used to validate lengths and counts before a generated decoder trusts them.
  *
- * <p>A later version of the schema may have added fields at the end of a block or of a group's entries, and groups and
- * variable fields at the end of a message: decoders pass over them. There is no earlier version than 0; version 1 will
- * have to bring the lengths of this one.
+ * <p>A later schema version may append fields to a block or group entry, and groups or variable-length fields to a
+ * message; decoders skip them. Only version 0 exists, so version 1 must add support for the block lengths of version 0.
  *
- * @param name of the message or group in the schema
- * @param blockLength bytes of the fixed fields
- * @param groups that follow the block, in order
- * @param data names of the variable fields that follow the groups, in order
+ * @param name the name in the schema
+ * @param blockLength the size of the fixed fields in bytes
+ * @param groups the groups after the block, in order
+ * @param data the variable-length fields after the groups, in order
  */
 record MessageShape(String name, int blockLength, List<MessageShape> groups, List<String> data) {
     private static final int SCHEMA_ID = MessageHeaderDecoder.SCHEMA_ID;
@@ -107,23 +105,16 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
             new MessageShape("WitnessRequest", 20, List.of(), List.of()),
             new MessageShape("WitnessReply", 21, List.of(), List.of()));
 
-    /**
-     * Shapes of all messages.
-     *
-     * @return in the order of the template ids, from 1
-     */
+    /** Returns all shapes in order of template id, from 1. */
     static List<MessageShape> all() {
         return SHAPES;
     }
 
     /**
-     * Checks that bytes are one whole message of a kind, and nothing but it. Of a later version it may have more.
+     * Validates that the range, which includes the SBE header, is exactly one message of the expected type. A later
+     * version may have trailing data.
      *
-     * @param expectedTemplateId kind of message
-     * @param buffer that holds the frame
-     * @param index of the SBE message header
-     * @param length of the message with its SBE message header
-     * @throws WireFormatException if they are not, naming message and field
+     * @throws WireFormatException naming the invalid message and field
      */
     static void check(int expectedTemplateId, DirectBuffer buffer, int index, int length) {
         MessageShape shape = SHAPES.get(expectedTemplateId - 1);
@@ -147,7 +138,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
         int end = shape.walk(
                 buffer, index + MessageHeaderDecoder.ENCODED_LENGTH, limit, blockLength, isLater, shape.name);
         if (end != limit && !isLater) {
-            throw new WireFormatException("message is shorter than its frame says: message=" + shape.name
+            throw new WireFormatException("message is shorter than its declared length: message=" + shape.name
                     + ", field=length, value=" + length + ", expected=" + (end - index));
         }
     }
@@ -177,7 +168,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
         int entryLength = unsignedShort(buffer, from);
         int count = unsignedShort(buffer, from + 2);
         if (!fits(entryLength, isLater)) {
-            throw new WireFormatException("group entries have another length: message=" + message + ", field=" + name
+            throw new WireFormatException("unexpected group entry length: message=" + message + ", field=" + name
                     + ".blockLength, value=" + entryLength + ", expected=" + blockLength);
         }
         int at = from + GROUP_HEADER_LENGTH;
@@ -207,7 +198,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
 
     private void checkValue(String field, int value, int expected) {
         if (value != expected) {
-            throw new WireFormatException("message header does not fit: message=" + name + ", field=" + field
+            throw new WireFormatException("invalid message header: message=" + name + ", field=" + field
                     + ", value=" + value + ", expected=" + expected);
         }
     }
@@ -218,7 +209,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
     }
 
     private static WireFormatException outOfFrame(String message, String field, long needed, long left) {
-        return new WireFormatException("message reaches beyond its frame: message=" + message + ", field=" + field
+        return new WireFormatException("message extends beyond its frame: message=" + message + ", field=" + field
                 + ", neededBytes=" + needed + ", bytesLeft=" + left);
     }
 

@@ -28,11 +28,11 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.sbe.MessageEncoderFlyweight;
 
 /**
- * Encodes one message header after another into a buffer of its own, which grows to the largest message and is reused.
+ * Encodes messages into a reusable, growing buffer.
  *
- * <p>Call the method named as the message, fill the encoder that it returns (fields in any order, then groups and
- * variable data in the order of the schema), then send {@link #buffer()} from 0 for {@link #length()} bytes. The next
- * call overwrites the message. Allocates nothing in steady state. Not thread-safe: one per owner thread.
+ * <p>Call the method for the message and fill the returned encoder: fields in any order, then groups and
+ * variable-length data in schema order. Then send the first {@link #length()} bytes of {@link #buffer()}. The next
+ * message overwrites them. Allocation-free in steady state; not thread-safe.
  */
 public final class MessageWriter {
     private final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(512);
@@ -61,253 +61,129 @@ public final class MessageWriter {
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
     private MessageEncoderFlyweight current = hello;
 
-    /** Creates a writer with a small buffer. */
-    public MessageWriter() {}
+    
 
-    /**
-     * The buffer that holds the message last begun, from index 0.
-     *
-     * @return always the same buffer
-     */
+    /** Returns the buffer, always the same instance, with the current message at index 0. */
     public MutableDirectBuffer buffer() {
         return buffer;
     }
 
-    /**
-     * Length of the message last begun, with its SBE message header, as far as it is encoded by now.
-     *
-     * @return bytes from index 0
-     */
+    /** Returns the bytes encoded so far, including the SBE message header. */
     public int length() {
         return MessageHeaderEncoder.ENCODED_LENGTH + current.encodedLength();
     }
 
-    /**
-     * The message last begun, copied, for owners that keep it or hand it to another thread.
-     *
-     * @return a new array of {@link #length()} bytes
-     */
     public byte[] copy() {
         byte[] bytes = new byte[length()];
         buffer.getBytes(0, bytes);
         return bytes;
     }
 
-    /**
-     * Begins a Hello.
-     *
-     * @return the encoder to fill
-     */
     public HelloEncoder hello() {
         current = hello;
         return hello.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a HelloReply.
-     *
-     * @return the encoder to fill
-     */
     public HelloReplyEncoder helloReply() {
         current = helloReply;
         return helloReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a ProduceRequest.
-     *
-     * @return the encoder to fill
-     */
     public ProduceRequestEncoder produceRequest() {
         current = produceRequest;
         return produceRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a ProduceReply.
-     *
-     * @return the encoder to fill
-     */
     public ProduceReplyEncoder produceReply() {
         current = produceReply;
         return produceReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a FetchRequest.
-     *
-     * @return the encoder to fill
-     */
     public FetchRequestEncoder fetchRequest() {
         current = fetchRequest;
         return fetchRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a FetchReply.
-     *
-     * @return the encoder to fill
-     */
     public FetchReplyEncoder fetchReply() {
         current = fetchReply;
         return fetchReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a ConsumeRequest.
-     *
-     * @return the encoder to fill
-     */
     public ConsumeRequestEncoder consumeRequest() {
         current = consumeRequest;
         return consumeRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a ConsumeReply.
-     *
-     * @return the encoder to fill
-     */
     public ConsumeReplyEncoder consumeReply() {
         current = consumeReply;
         return consumeReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a MetadataRequest.
-     *
-     * @return the encoder to fill
-     */
     public MetadataRequestEncoder metadataRequest() {
         current = metadataRequest;
         return metadataRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a MetadataReply.
-     *
-     * @return the encoder to fill
-     */
     public MetadataReplyEncoder metadataReply() {
         current = metadataReply;
         return metadataReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a AdminRequest.
-     *
-     * @return the encoder to fill
-     */
     public AdminRequestEncoder adminRequest() {
         current = adminRequest;
         return adminRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a AdminReply.
-     *
-     * @return the encoder to fill
-     */
     public AdminReplyEncoder adminReply() {
         current = adminReply;
         return adminReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a InitProducerIdRequest.
-     *
-     * @return the encoder to fill
-     */
     public InitProducerIdRequestEncoder initProducerIdRequest() {
         current = initProducerIdRequest;
         return initProducerIdRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a InitProducerIdReply.
-     *
-     * @return the encoder to fill
-     */
     public InitProducerIdReplyEncoder initProducerIdReply() {
         current = initProducerIdReply;
         return initProducerIdReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a OffsetsRequest.
-     *
-     * @return the encoder to fill
-     */
     public OffsetsRequestEncoder offsetsRequest() {
         current = offsetsRequest;
         return offsetsRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a OffsetsReply.
-     *
-     * @return the encoder to fill
-     */
     public OffsetsReplyEncoder offsetsReply() {
         current = offsetsReply;
         return offsetsReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a UpdateStatesRequest.
-     *
-     * @return the encoder to fill
-     */
     public UpdateStatesRequestEncoder updateStatesRequest() {
         current = updateStatesRequest;
         return updateStatesRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a UpdateStatesReply.
-     *
-     * @return the encoder to fill
-     */
     public UpdateStatesReplyEncoder updateStatesReply() {
         current = updateStatesReply;
         return updateStatesReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a DescribeBrokerRequest.
-     *
-     * @return the encoder to fill
-     */
     public DescribeBrokerRequestEncoder describeBrokerRequest() {
         current = describeBrokerRequest;
         return describeBrokerRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a DescribeBrokerReply.
-     *
-     * @return the encoder to fill
-     */
     public DescribeBrokerReplyEncoder describeBrokerReply() {
         current = describeBrokerReply;
         return describeBrokerReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a WitnessRequest.
-     *
-     * @return the encoder to fill
-     */
     public WitnessRequestEncoder witnessRequest() {
         current = witnessRequest;
         return witnessRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 
-    /**
-     * Begins a WitnessReply.
-     *
-     * @return the encoder to fill
-     */
     public WitnessReplyEncoder witnessReply() {
         current = witnessReply;
         return witnessReply.wrapAndApplyHeader(buffer, 0, messageHeader);

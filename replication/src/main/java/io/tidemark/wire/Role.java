@@ -1,14 +1,16 @@
 package io.tidemark.wire;
 
-/** What the side that connected wants to be, said in its Hello. */
+/** The role that the connecting side declares in its Hello. */
 public enum Role {
     /** Produces, consumes and administers. */
     CLIENT(0),
     /** A broker that fetches from a leader's lane. */
     FOLLOWER(1),
-    /** The controller, which sends state records. */
+    /** The controller, which sends partition states. */
     CONTROLLER(2),
-    /** Only asks who answers on this port, or whether it has found another process dead, then leaves. */
+    /**
+     * A short-lived connection that identifies the broker on a port, or asks it to confirm another broker's failure.
+     */
     PROBE(3);
 
     private static final Role[] ROLES = values();
@@ -19,22 +21,10 @@ public enum Role {
         this.code = code;
     }
 
-    /**
-     * Number on the wire.
-     *
-     * @return 0 to 3
-     */
     public int code() {
         return code;
     }
 
-    /**
-     * Role of a number.
-     *
-     * @param code as received
-     * @return the role
-     * @throws WireFormatException if no role has this number
-     */
     public static Role of(int code) {
         if (code < 0 || code >= ROLES.length) {
             throw new WireFormatException(

@@ -1,11 +1,9 @@
 /**
- * What stands on the wire: the layout of a frame, the message headers that SBE generates from
- * {@code tidemark-wire.xml}, and the error codes.
+ * The wire protocol: frame layout, error codes, and the messages that SBE generates from {@code tidemark-wire.xml}.
+ * Internal: not part of the API. The one exception is {@link io.tidemark.wire.ErrorCode}.
  *
- * <p>{@link io.tidemark.wire.MessageWriter} begins a message in a reusable buffer;
- * {@link io.tidemark.wire.MessageReader}
- * checks a received one against the bounds of its frame before a generated decoder may touch it. Nothing here has a
- * thread of its own or does I/O.
+ * <p>{@code MessageWriter} encodes into a reusable buffer, and {@code MessageReader} validates a message before it is
+ * decoded. This package starts no threads and does no I/O.
  */
 @NullMarked
 package io.tidemark.wire;

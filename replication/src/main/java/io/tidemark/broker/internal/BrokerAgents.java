@@ -35,10 +35,7 @@ import java.util.random.RandomGenerator;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 
-/**
- * The agents of one broker, wired to each other; who steps them, and on which threads, is the business of their owner.
- * None of them has been started when this is made. Used by one thread at a time.
- */
+/** Creates and connects a broker's agents. The owner starts them and chooses their threads. Not thread-safe. */
 public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
     private final LogStore store;
@@ -47,16 +44,7 @@ public final class BrokerAgents {
     private final ConductorAgent conductor;
     private final List<LaneAgent> lanes = new ArrayList<>();
 
-    /**
-     * What a broker takes from its surroundings.
-     *
-     * @param nanoClock monotonic time
-     * @param random randomness for ids and pauses
-     * @param transports opens the network of each agent
-     * @param stores opens the data folder
-     * @param limits of what may wait in a lane
-     * @param fetch settings of replication traffic
-     */
+    /** The dependencies and limits that the simulator replaces. */
     public record Seams(
             NanoClock nanoClock,
             EpochClock epochClock,
@@ -66,29 +54,12 @@ public final class BrokerAgents {
             LaneLimits limits,
             FetchConfig fetch) {}
 
-    /** Opens data folders. */
+    /** Opens or creates a data directory. */
     @FunctionalInterface
     public interface Stores {
-        /**
-         * Opens a data folder, or makes it.
-         *
-         * @param directory the folder
-         * @param config its settings
-         * @return the open folder
-         * @throws StorageException if the folder is in use or cannot be read or written
-         */
         LogStore open(Path directory, LogStoreConfig config);
     }
 
-    /**
-     * Makes the agents.
-     *
-     * @param config how the broker runs
-     * @param store its data folder, see {@link #openStore}
-     * @param coordination its coordination client
-     * @param seams its surroundings
-     * @param monitor receives changes of state and leadership
-     */
     public BrokerAgents(
             BrokerConfig config, LogStore store, Coordination coordination, Seams seams, ConductorObserver monitor) {
         this.store = store;
@@ -105,7 +76,7 @@ public final class BrokerAgents {
                         store.life().identity().directoryId().toString(),
                         config.dataDirectory(),
                         config.sessionTtl(),
-                        // The other half is left for the end of the session.
+                        // The other half is reserved for closing the session.
                         config.closeTimeout().dividedBy(2),
                         config.minIsr(),
                         config.deleteTopicEnable(),
@@ -123,7 +94,7 @@ public final class BrokerAgents {
             conductor.lookAfter(nowNs);
             this.coordination.renewWatches(nowNs);
         });
-        ConnectionHandoff doors = new ConnectionHandoff(config.lanes());
+        ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
             laneCounters.add(counters);
@@ -142,9 +113,9 @@ public final class BrokerAgents {
                     conductor::image,
                     new LeaseRule(conductor.lease()::isValid, isContinuing),
                     counters,
-                    doors)));
+                    handoff)));
         }
-        // Only the lane that has the log does anything about it.
+        // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));
         store.onDamage((log, corruption) -> {
             // The lane knows whether another replica can take over.
@@ -154,12 +125,9 @@ public final class BrokerAgents {
     }
 
     /**
-     * Opens a broker's data folder.
+     * Opens the data directory.
      *
-     * @param config how the broker runs
-     * @param seams its surroundings
-     * @return the open folder
-     * @throws BrokerStartException if the folder cannot be opened or belongs to another broker; it is closed then
+     * @throws BrokerStartException if it cannot be opened or belongs to another broker; it is left closed
      */
     public static LogStore openStore(BrokerConfig config, Seams seams) {
         LogStore opened;
@@ -174,17 +142,17 @@ public final class BrokerAgents {
                                     .build());
         } catch (StorageException failed) {
             throw new BrokerStartException(
-                    "data folder cannot be opened: dataDirectory=" + config.dataDirectory() + ": "
+                    "data directory cannot be opened: dataDirectory=" + config.dataDirectory() + ": "
                             + failed.getMessage(),
                     failed);
         }
         OptionalInt owner = opened.life().identity().nodeId();
         if (owner.isPresent() && owner.getAsInt() != config.brokerId()) {
             BrokerStartException rejected = new BrokerStartException(
-                    "data folder belongs to another broker: dataDirectory=" + config.dataDirectory()
-                            + ", folderBrokerId=" + owner.getAsInt() + ", brokerId=" + config.brokerId()
+                    "data directory belongs to another broker: dataDirectory=" + config.dataDirectory()
+                            + ", directoryBrokerId=" + owner.getAsInt() + ", brokerId=" + config.brokerId()
                             + "; start broker " + owner.getAsInt() + " with it, or give broker " + config.brokerId()
-                            + " a folder of its own");
+                            + " its own directory");
             try {
                 opened.close();
             } catch (StorageException failed) {
@@ -195,23 +163,10 @@ public final class BrokerAgents {
         return opened;
     }
 
-    /**
-     * What a part of a broker is called.
-     *
-     * @param config how the broker runs
-     * @param part the part
-     * @return the name of its thread
-     */
     public static String threadName(BrokerConfig config, String part) {
         return "tidemark-" + config.brokerId() + "-" + part;
     }
 
-    /**
-     * How the logs of a broker are kept.
-     *
-     * @param config how the broker runs
-     * @return settings of its logs
-     */
     public static LogConfig logConfig(BrokerConfig config) {
         return LogConfig.builder()
                 .segmentBytes(config.segmentBytes())
@@ -225,49 +180,29 @@ public final class BrokerAgents {
                 .build();
     }
 
-    /**
-     * The data folder.
-     *
-     * @return the open folder
-     */
     public LogStore store() {
         return store;
     }
 
-    /**
-     * The agent that may wait for the disk.
-     *
-     * @return the agent
-     */
+    /** Returns the maintenance agent, which may block on disk I/O. */
     public MaintenanceAgent maintenance() {
         return maintenance;
     }
 
-    /**
-     * The agent that talks to the coordination service.
-     *
-     * @return the agent
-     */
     public ConductorAgent conductor() {
         return conductor;
     }
 
-    /**
-     * The agents of the data path. The first one listens for all, so that it is started last; then the conductor is
-     * told of them by {@link #attachLanes}.
-     *
-     * @return the agents, by number
-     */
+    /** Returns the lanes in order. Lane 0 accepts all connections, so start it last, then call {@link #attachLanes}. */
     public List<LaneAgent> lanes() {
         return Collections.unmodifiableList(lanes);
     }
 
-    /** Tells the conductor of the lanes, all of which have started. */
+    /** Registers the lanes with the conductor. All must have started. */
     public void attachLanes() {
         conductor.attach(lanes(), lanes.get(0).address().join().getPort());
     }
 
-    /** What lanes, coordination client and data folder have counted. */
     private Map<String, Long> count() {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
@@ -275,11 +210,7 @@ public final class BrokerAgents {
         return counters;
     }
 
-    /**
-     * What the broker has counted. Any thread.
-     *
-     * @return values by name
-     */
+    /** Thread-safe. */
     public Map<String, Long> counters() {
         return conductor.counters();
     }

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts what a broker asks of the coordination service, so that an operator sees what a fail-over costs there.
- * Renewals of the session are not counted, nor those of watches, see {@link RenewedWatches}. Any thread.
+ * Counts a broker's coordination requests, so that operators can see the cost of a failover. Excludes renewals of
+ * sessions and of {@link RenewedWatches watches}. Thread-safe.
  */
 final class CountedCoordination implements Coordination {
     private final Coordination client;
@@ -30,30 +30,16 @@ final class CountedCoordination implements Coordination {
     private final LongAdder writes = new LongAdder();
     private final LongAdder watches = new LongAdder();
 
-    /**
-     * Counts from 0.
-     *
-     * @param client does the work; closed with this
-     */
+    /** Wraps a client; {@link #close} closes it. */
     CountedCoordination(Coordination client) {
         this.client = client;
         this.renewed = new RenewedWatches(client);
     }
 
-    /**
-     * Begins watches anew whose time is over.
-     *
-     * @param nowNs now
-     */
     void renewWatches(long nowNs) {
         renewed.tick(nowNs);
     }
 
-    /**
-     * What was asked for until now.
-     *
-     * @param counters gets the values by name
-     */
     void addTo(Map<String, Long> counters) {
         counters.put("coordination.reads", reads.sum());
         counters.put("coordination.writes", writes.sum());

@@ -11,55 +11,38 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of a broker. Each begins anew from time to time, with all that is there.
+ * Periodically reopens a broker's watches, each time with a full snapshot.
  *
- * <p>A coordination service tells of every change, says its documentation. Yet releases of etcd have passed over some
- * when a watcher was slow and the history was compacted (etcd issues 17529, 18089, 19179). Who waits for a key to
- * vanish, as the next controller does, would wait for ever.
+ * <p>Some etcd releases drop events when a watcher is slow and the history is compacted (etcd issues 17529, 18089,
+ * 19179). A broker waiting for a key's deletion, such as a controller candidate, would then wait forever.
  *
- * <p><b>Threading:</b> any thread; {@link #tick} one at a time.
+ * <p>Thread-safe, except that calls of {@link #tick} must not overlap.
  */
 final class RenewedWatches {
-    /** How long a watch is used, and so how long a change may be missed. */
+    /** Bounds how long a change can go unnoticed. */
     static final long LIFE_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final Coordination client;
     private final List<Renewed> open = new CopyOnWriteArrayList<>();
 
-    /**
-     * Begins without watches.
-     *
-     * @param client where they are
-     */
     RenewedWatches(Coordination client) {
         this.client = client;
     }
 
-    /**
-     * Begins a watch.
-     *
-     * @param dir top of the subtree
-     * @param listener gets a snapshot now, after every gap, and every {@link #LIFE_NS}
-     * @return the watch
-     */
+    /** Watches a subtree. The listener receives a snapshot initially, after every gap, and at every renewal. */
     Watch open(Key dir, WatchListener listener) {
         Renewed watch = new Renewed(dir, listener);
         open.add(watch);
         return watch;
     }
 
-    /**
-     * Begins the watches anew whose time is over.
-     *
-     * @param nowNs now
-     */
     void tick(long nowNs) {
         for (Renewed watch : open) {
             watch.tick(nowNs);
         }
     }
 
-    /** One watch after the other, of which the listener sees one. */
+    /** Presents successive watches as one. */
     private final class Renewed implements Watch {
         private final Key dir;
         private final WatchListener listener;
@@ -68,7 +51,7 @@ final class RenewedWatches {
         private Watch current;
 
         private boolean isClosed;
-        /** Only {@link #tick}. */
+        /** Used only by {@link #tick}. */
         private boolean isTimed;
 
         private long dueNs;
@@ -103,7 +86,7 @@ final class RenewedWatches {
                 }
                 current = client.watch(dir, listener);
                 if (isClosed) {
-                    // By the listener, which was called at once.
+                    // The listener was called synchronously and closed the watch.
                     current.close();
                 }
             }

@@ -11,7 +11,7 @@ import io.tidemark.wire.MessageWriter;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the controller for a change of the cluster. */
+/** Sends an admin request to the controller. */
 final class AdminCall extends Call<AdminReply> {
     private final AdminCommand command;
     private final Metadata metadata;
@@ -20,14 +20,10 @@ final class AdminCall extends Call<AdminReply> {
     private final AtomicInteger unresolved = new AtomicInteger();
 
     /**
-     * A call.
+     * Creates a call.
      *
-     * @param what it is, for messages
-     * @param command what to do
-     * @param doneBefore the refusal that means success after an attempt whose reply was lost, since that attempt may be
-     *     what did it; {@link ErrorCode#NONE} if there is none
-     * @param metadata of the client
-     * @param deadlineNs when it fails
+     * @param doneBefore the error that counts as success after a lost reply, because the earlier attempt may have made
+     *     the change; {@link ErrorCode#NONE} if there is none
      */
     AdminCall(String what, AdminCommand command, ErrorCode doneBefore, Metadata metadata, long deadlineNs) {
         super(what, deadlineNs);
@@ -41,13 +37,13 @@ final class AdminCall extends Call<AdminReply> {
     BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
         final HostPort address = view.address(view.cluster().controller());
         if (address == null) {
-            again(ErrorCode.NOT_CONTROLLER, "no broker is known to be the controller");
+            again(ErrorCode.NOT_CONTROLLER, "no controller is known");
             metadata.refresh();
             return null;
         }
         final BrokerConnection link = links.link(address);
         if (!link.isReady()) {
-            // The controller may be gone; somebody else may be known to have taken over.
+            // The controller may have changed.
             metadata.refresh();
         }
         return link;
@@ -71,7 +67,7 @@ final class AdminCall extends Call<AdminReply> {
         if (code == ErrorCode.NONE || (code == doneBefore && outcomeUnknown())) {
             answer(new AdminReply(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
         } else if (code == ErrorCode.UNKNOWN_TOPIC) {
-            // The controller has read all topics; no other broker knows better.
+            // The controller's topic list is authoritative.
             fail(new UnknownTopicException(message));
         } else if (code.retriable()) {
             metadata.refresh();
@@ -81,7 +77,7 @@ final class AdminCall extends Call<AdminReply> {
         }
     }
 
-    /** Whether any attempt so far may have changed the cluster. Any thread. */
+    /** Whether any attempt so far may have changed the cluster. Thread-safe. */
     boolean mayHaveTakenEffect() {
         return unresolved.get() > 0;
     }

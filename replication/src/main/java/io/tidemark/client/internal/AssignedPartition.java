@@ -5,24 +5,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that a consumer reads.
+ * The state of a partition assigned to a consumer.
  *
- * <p><b>Threading:</b> position and generation belong to the consumer's thread, what begins with "fetch" to the
- * client's thread; the resolved start and the number of chunks are shared.
+ * <p>The consumer thread owns the position and generation. The client thread owns the members with "fetch" in their
+ * name. The resolved start offset and the chunk count are shared.
  */
 final class AssignedPartition {
-    /** Stands for the first offset that is kept, until it is known. */
+    /** Placeholder for the log start offset until it is resolved. */
     static final long BEGINNING = -2;
 
-    /** Stands for the end of what is committed, until it is known. */
+    /** Placeholder for the high watermark until it is resolved. */
     static final long END = -1;
 
-    /**
-     * A start offset that the broker told.
-     *
-     * @param generation of the seek that it answers
-     * @param offset of the first record wanted
-     */
+    /** The offset that the broker resolved for the seek of a given generation. */
     record Resolved(int generation, long offset) {}
 
     private final String topic;
@@ -30,11 +25,11 @@ final class AssignedPartition {
     private final AtomicInteger chunks = new AtomicInteger();
     private volatile @Nullable Resolved resolved;
 
-    // The consumer's thread.
+    // Consumer thread only.
     private int generation;
     private long position = BEGINNING;
 
-    // The client's thread.
+    // Client thread only.
     private final LeaderRoute fetchRoute = LeaderRoute.forReads();
     private int fetchGeneration;
     private long fetchOffset = BEGINNING;
@@ -44,58 +39,30 @@ final class AssignedPartition {
     private @Nullable UUID fetchTopicId;
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
 
-    /**
-     * A partition at its beginning.
-     *
-     * @param topic name
-     * @param partition from 0
-     */
     AssignedPartition(String topic, int partition) {
         this.topic = topic;
         this.partition = partition;
     }
 
-    /**
-     * Name of the topic. Any thread.
-     *
-     * @return the name
-     */
     String topic() {
         return topic;
     }
 
-    /**
-     * Partition of the topic. Any thread.
-     *
-     * @return from 0
-     */
     int partition() {
         return partition;
     }
 
-    /**
-     * Number of chunks fetched and not consumed. Any thread.
-     *
-     * @return the counter
-     */
+    /** Counts the chunks fetched but not consumed. Thread-safe. */
     AtomicInteger chunks() {
         return chunks;
     }
 
-    /**
-     * Number of the last seek; what was fetched for an earlier one is dropped. The consumer's thread.
-     *
-     * @return 0 before the first
-     */
+    /** Returns the number of seeks. Data fetched for an earlier generation is discarded. */
     int generation() {
         return generation;
     }
 
-    /**
-     * Next record wanted. The consumer's thread.
-     *
-     * @return offset; negative while it is not known
-     */
+    /** Returns the next offset to deliver; negative until resolved. */
     long position() {
         final Resolved known = resolved;
         if (position < 0 && known != null && known.generation == generation) {
@@ -104,32 +71,18 @@ final class AssignedPartition {
         return position;
     }
 
-    /**
-     * Notes that records were handed over. The consumer's thread.
-     *
-     * @param next offset of the next record wanted
-     */
+    /** Moves the position past delivered records. */
     void advance(long next) {
         position = next;
     }
 
-    /**
-     * Goes elsewhere. The consumer's thread.
-     *
-     * @param offset next record wanted, or {@link #BEGINNING} or {@link #END}
-     * @return the new generation
-     */
+    /** Seeks to an offset, {@link #BEGINNING} or {@link #END}, and returns the new generation. */
     int seek(long offset) {
         position = offset;
         return ++generation;
     }
 
-    /**
-     * Goes elsewhere. The client's thread.
-     *
-     * @param newGeneration of the seek
-     * @param offset as in {@link #seek}
-     */
+    /** Applies a {@link #seek} on the client thread. */
     void fetchFrom(int newGeneration, long offset) {
         fetchGeneration = newGeneration;
         fetchOffset = offset;
@@ -139,12 +92,8 @@ final class AssignedPartition {
     }
 
     /**
-     * Whether a request should be sent. The client's thread. Asking where the log starts or ends brings no chunk, so it
-     * does not wait for the consumer, who may wait for the answer while chunks of before a seek lie in the queue.
-     *
-     * @param nowNs now
-     * @param chunksMax chunks that may wait to be consumed
-     * @return false while one is under way, the consumer is behind, or a pause is not over
+     * Returns whether a request is due. An offset lookup ignores {@code chunksMax}: it adds no chunk, and the consumer
+     * may be waiting for it while stale chunks fill the queue.
      */
     boolean wantsFetch(long nowNs, int chunksMax) {
         return !fetchInFlight
@@ -153,22 +102,12 @@ final class AssignedPartition {
                 && (fetchAtNs == 0 || Deadlines.passed(nowNs, fetchAtNs));
     }
 
-    /**
-     * Whether a request will be due without anything else happening. The client's thread.
-     *
-     * @param nowNs now
-     * @return true while a pause after a failure lasts
-     */
+    /** Returns whether a retry backoff is in progress. Client thread only. */
     boolean isPausing(long nowNs) {
         return !fetchInFlight && !fetchStopped && fetchAtNs != 0 && !Deadlines.passed(nowNs, fetchAtNs);
     }
 
-    /**
-     * Whether the topic is still the one that was read so far. The client's thread.
-     *
-     * @param id of the topic as known now
-     * @return false if it was deleted and created anew
-     */
+    /** Returns false if the topic was recreated. Client thread only. */
     boolean isSameTopic(UUID id) {
         if (fetchTopicId == null) {
             fetchTopicId = id;
@@ -176,88 +115,50 @@ final class AssignedPartition {
         return fetchTopicId.equals(id);
     }
 
-    /** Notes that a request is under way. The client's thread. */
     void fetchBegun() {
         fetchInFlight = true;
     }
 
-    /**
-     * Notes that a request has ended. The client's thread.
-     *
-     * @param askedIn generation of the request
-     * @return false if the answer is for an earlier seek
-     */
-    boolean fetchEnded(int askedIn) {
+    /** Ends the request in flight. Returns false if it predates the last seek. */
+    boolean fetchEnded(int requestGeneration) {
         fetchInFlight = false;
-        return askedIn == fetchGeneration;
+        return requestGeneration == fetchGeneration;
     }
 
-    /**
-     * Waits before the next request. The client's thread.
-     *
-     * @param atNs not before
-     */
     void fetchLater(long atNs) {
         fetchAtNs = atNs;
     }
 
-    /** Sends no more requests until the next seek. The client's thread. */
+    /** Stops fetching until the next seek. */
     void fetchStop() {
         fetchStopped = true;
     }
 
-    /**
-     * Goes on behind what was fetched. The client's thread.
-     *
-     * @param next offset
-     */
     void fetchedTo(long next) {
         fetchOffset = next;
         fetchAtNs = 0;
     }
 
-    /**
-     * The leader epochs of what was fetched since the last seek. The client's thread.
-     *
-     * @return notes to be kept
-     */
+    /** Returns the leader epochs fetched since the last seek. */
     FetchedEpochs fetchedEpochs() {
         return fetchedEpochs;
     }
 
-    /**
-     * Publishes a start that was asked for. The client's thread.
-     *
-     * @param offset that the broker told
-     */
+    /** Publishes a resolved start offset to the consumer thread. */
     void fetchResolved(long offset) {
         fetchedTo(offset);
         resolved = new Resolved(fetchGeneration, offset);
     }
 
-    /**
-     * Next offset to ask for. The client's thread.
-     *
-     * @return negative while it is not known
-     */
+    /** Returns the next offset to fetch; negative until resolved. */
     long fetchOffset() {
         return fetchOffset;
     }
 
-    /**
-     * Seek that is being fetched for. The client's thread.
-     *
-     * @return as {@link #seek} gave it
-     */
     int fetchGeneration() {
         return fetchGeneration;
     }
 
-    /**
-     * Where the leader is. The client's thread.
-     *
-     * @return a cache
-     */
     LeaderRoute fetchRoute() {
         return fetchRoute;
     }

@@ -9,10 +9,9 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bounded memory of a producer, in batches of one size. Any thread.
+ * A producer's bounded pool of equally sized batches. Thread-safe.
  *
- * <p>A lock, since application threads must be able to wait here for the client's thread, in the order in which they
- * came; it is taken once per batch, not per record.
+ * <p>The lock lets application threads wait for memory in arrival order. It is taken once per batch, not per record.
  */
 final class BatchPool {
     private final int batchBytes;
@@ -25,24 +24,13 @@ final class BatchPool {
     private final AtomicInteger waiters = new AtomicInteger();
     private boolean closed;
 
-    /**
-     * A pool without batches.
-     *
-     * @param batchBytes size of a batch
-     * @param bufferBytes memory for all, at least one batch
-     * @param codec whose compression the batches take
-     */
     BatchPool(int batchBytes, long bufferBytes, BatchBuilder codec) {
         this.batchBytes = batchBytes;
         this.codec = codec;
         this.batchesMax = (int) Math.min(Integer.MAX_VALUE, Math.max(1, bufferBytes / batchBytes));
     }
 
-    /**
-     * Takes a batch if there is one.
-     *
-     * @return null if all are in use, or the pool is closed
-     */
+    /** Returns a batch, or null if the pool is exhausted or closed. */
     @Nullable
     ProducerBatch tryAcquire() {
         lock.lock();
@@ -65,14 +53,7 @@ final class BatchPool {
         }
     }
 
-    /**
-     * Waits until a batch may have come back.
-     *
-     * @param clock of the client
-     * @param deadlineNs end of the wait
-     * @return false if the time is over
-     * @throws InterruptedException if the thread is interrupted
-     */
+    /** Waits until a batch may be available. Returns false on timeout. */
     boolean await(NanoClock clock, long deadlineNs) throws InterruptedException {
         lock.lock();
         try {
@@ -91,20 +72,11 @@ final class BatchPool {
         }
     }
 
-    /**
-     * Whether somebody waits, so that batches should go out without lingering.
-     *
-     * @return a hint
-     */
+    /** Returns whether a thread seems to be waiting for memory, in which case batches should not linger. */
     boolean hasWaiters() {
         return waiters.get() > 0;
     }
 
-    /**
-     * Takes a batch back.
-     *
-     * @param batch completed
-     */
     void giveBack(ProducerBatch batch) {
         lock.lock();
         try {
@@ -112,7 +84,7 @@ final class BatchPool {
                 batch.free();
             } else {
                 free.addFirst(batch);
-                // All: one batch may have room for the records of every waiter.
+                // Wake all waiters: one batch may have room for all their records.
                 returned.signalAll();
             }
         } finally {
@@ -120,7 +92,7 @@ final class BatchPool {
         }
     }
 
-    /** Frees the batches, and from now on those that come back; wakes who waits. */
+    /** Frees pooled batches and wakes the waiters. Batches released later are freed too. */
     void close() {
         lock.lock();
         try {

@@ -23,13 +23,10 @@ import java.util.concurrent.ExecutionException;
  */
 record BrokerAddresses(List<HostPort> addresses, String clusterId) {
     /**
-     * Addresses of brokers.
+     * Parses a bootstrap list, or reads the registered brokers once from a coordination URI.
      *
-     * @param target host:port, separated by commas, or the URI of the coordination service, which is then asked once
-     * @param config times
-     * @return one or more
-     * @throws IllegalArgumentException if the target is neither
-     * @throws BrokersUnreachableException if the coordination service does not answer or knows no broker
+     * @throws IllegalArgumentException if the target is malformed
+     * @throws BrokersUnreachableException if the service is unreachable or no broker is registered
      */
     static BrokerAddresses of(String target, ClientConfig config) {
         return target.contains("://") || target.startsWith("local:")

@@ -21,16 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one lane of a broker: a connection that is made when it is needed and made again after a pause when it
- * broke, and the requests that wait for their replies on it. Owned by the client's thread.
+ * A connection to one lane of a broker, with its requests in flight. Client thread only.
  *
- * <table>
- * <caption>Transitions</caption>
- * <tr><th>from</th><th>event</th><th>to</th></tr>
- * <tr><td>IDLE</td><td>wanted, and the pause is over</td><td>CONNECTING</td></tr>
- * <tr><td>CONNECTING</td><td>HelloReply of the right cluster, without error</td><td>READY</td></tr>
- * <tr><td>CONNECTING, READY</td><td>closed, refused, or a bad reply</td><td>IDLE; all requests are lost</td></tr>
- * </table>
+ * <p>It connects on demand (IDLE to CONNECTING) and becomes READY after a successful HelloReply from the right cluster.
+ * A close, rejection or malformed reply fails all requests and returns it to IDLE, where it backs off.
  */
 final class BrokerConnection implements ConnectionHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerConnection.class);
@@ -64,15 +58,7 @@ final class BrokerConnection implements ConnectionHandler {
     private boolean dirty;
     private String lastFailure = "not tried yet";
 
-    /**
-     * A link that is not connected.
-     *
-     * @param address of the broker
-     * @param lane of it, said in the Hello
-     * @param transport of the client
-     * @param connectTimeoutNs longest time for connecting and the greeting together
-     * @param cluster that the broker must belong to
-     */
+    /** {@code connectTimeoutNs} covers both connecting and the handshake. */
     BrokerConnection(HostPort address, int lane, Transport transport, long connectTimeoutNs, ClusterBinding cluster) {
         this.cluster = cluster;
         this.address = address;
@@ -81,30 +67,15 @@ final class BrokerConnection implements ConnectionHandler {
         this.connectTimeoutNs = connectTimeoutNs;
     }
 
-    /**
-     * Where it leads.
-     *
-     * @return the address
-     */
     HostPort address() {
         return address;
     }
 
-    /**
-     * Why it is not ready.
-     *
-     * @return the last failure
-     */
     String lastFailure() {
         return lastFailure;
     }
 
-    /**
-     * Makes the connection if there is none and the pause after the last failure is over.
-     *
-     * @param now in nanoseconds
-     * @return true if requests can be sent now
-     */
+    /** Returns whether requests can be sent. Starts connecting if idle and the backoff has elapsed. */
     boolean readyOrConnect(long now) {
         nowNs = now;
         if (state == State.IDLE && (!paused || Deadlines.passed(now, retryAtNs))) {
@@ -115,20 +86,11 @@ final class BrokerConnection implements ConnectionHandler {
         return state == State.READY;
     }
 
-    /**
-     * Whether requests can be sent and are not piling up.
-     *
-     * @return true if ready and below the high-water mark
-     */
+    /** Returns whether the connection is ready and its send buffer is below the high-water mark. */
     boolean isWritable() {
         return state == State.READY && connection != null && connection.isWritable();
     }
 
-    /**
-     * Whether requests can be sent.
-     *
-     * @return true if ready
-     */
     boolean isReady() {
         return state == State.READY;
     }
@@ -146,38 +108,17 @@ final class BrokerConnection implements ConnectionHandler {
         return waiting.size();
     }
 
-    /**
-     * A number for the next request, to be put into it.
-     *
-     * @return never given twice
-     */
     long nextCorrelationId() {
         return nextCorrelationId++;
     }
 
-    /**
-     * Sends a request. Copies it.
-     *
-     * @param correlationId that it carries
-     * @param header of it
-     * @param deadlineNs when it counts as lost
-     * @param handler hears its end; null if no reply is wanted
-     */
+    /** Copies and sends a request. The handler is null if no reply is expected. */
     void request(long correlationId, MessageWriter header, long deadlineNs, @Nullable ReplyHandler handler) {
         open().send(header.buffer(), 0, header.length());
         sent(correlationId, deadlineNs, handler);
     }
 
-    /**
-     * Sends a request with a payload. Copies both.
-     *
-     * @param correlationId that it carries
-     * @param header of it
-     * @param payload that begins at index 0
-     * @param payloadLength bytes of it
-     * @param deadlineNs when it counts as lost
-     * @param handler hears its end; null if no reply is wanted
-     */
+    /** Copies and sends a request with a payload that starts at index 0. */
     void request(
             long correlationId,
             MessageWriter header,
@@ -192,7 +133,7 @@ final class BrokerConnection implements ConnectionHandler {
     private Connection open() {
         final Connection current = connection;
         if (state != State.READY || current == null) {
-            throw new IllegalStateException("link is not ready: address=" + address + ", state=" + state);
+            throw new IllegalStateException("connection is not ready: address=" + address + ", state=" + state);
         }
         return current;
     }
@@ -204,7 +145,6 @@ final class BrokerConnection implements ConnectionHandler {
         }
     }
 
-    /** Writes what was sent since the last call. */
     void flush() {
         if (dirty && connection != null) {
             dirty = false;
@@ -213,15 +153,13 @@ final class BrokerConnection implements ConnectionHandler {
     }
 
     /**
-     * Drops the connection if a request, or the greeting, waits beyond its deadline: later replies cannot be trusted to
-     * come either, and a new connection may find a broker that answers.
-     *
-     * @param now in nanoseconds
+     * Drops the connection if a request or the handshake has timed out. Later replies are unlikely to arrive either,
+     * and a new connection may succeed.
      */
     void checkDeadlines(long now) {
         nowNs = now;
         if (state == State.CONNECTING && Deadlines.passed(now, retryAtNs)) {
-            drop("no greeting in time");
+            drop("handshake timed out");
             return;
         }
         for (Waiting request : waiting.values()) {
@@ -232,11 +170,7 @@ final class BrokerConnection implements ConnectionHandler {
         }
     }
 
-    /**
-     * Closes the connection; requests are lost.
-     *
-     * @param why for messages
-     */
+    /** Closes the connection and fails its requests. */
     void drop(String why) {
         final Connection current = connection;
         lost(why);
@@ -298,7 +232,7 @@ final class BrokerConnection implements ConnectionHandler {
     private void onGreeting(Frame frame) {
         if (frame.templateId() != HelloReplyEncoder.TEMPLATE_ID) {
             throw new WireFormatException(
-                    "first reply is no greeting: message=HelloReply, field=templateId, value=" + frame.templateId());
+                    "first reply is not a handshake: message=HelloReply, field=templateId, value=" + frame.templateId());
         }
         final HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
@@ -324,7 +258,7 @@ final class BrokerConnection implements ConnectionHandler {
 
     @Override
     public void onWritable(Connection changed) {
-        // The duty cycle that follows looks at isWritable().
+        // The next duty cycle checks isWritable().
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All links of a client, by address and lane. Owned by the client's thread. */
+/** A client's connections, by address and lane. Client thread only. */
 final class BrokerConnections {
     /**
      * Requests in flight at which a connection takes no more reads. Far below the 8,192 at which a broker stops reading
@@ -29,14 +29,6 @@ final class BrokerConnections {
 
     private record Target(HostPort address, int lane, int index) {}
 
-    /**
-     * Links to nowhere yet.
-     *
-     * @param bootstrap addresses that the client was given
-     * @param transport of the client
-     * @param connectTimeoutNs longest time for connecting and the greeting together
-     * @param cluster that the brokers must belong to
-     */
     BrokerConnections(List<HostPort> bootstrap, Transport transport, long connectTimeoutNs, ClusterBinding cluster) {
         this.cluster = cluster;
         this.bootstrap = bootstrap;
@@ -44,23 +36,12 @@ final class BrokerConnections {
         this.connectTimeoutNs = connectTimeoutNs;
     }
 
-    /**
-     * The link to a broker, for requests that name no partition.
-     *
-     * @param address of a broker
-     * @return made if there was none
-     */
+    /** Returns or creates the connection for requests that name no partition. */
     BrokerConnection link(HostPort address) {
         return link(address, 0);
     }
 
-    /**
-     * The link to a lane of a broker.
-     *
-     * @param address of a broker
-     * @param lane its number, from 0
-     * @return made if there was none
-     */
+    /** Returns or creates the connection to a lane. */
     BrokerConnection link(HostPort address, int lane) {
         return link(address, lane, 0);
     }
@@ -71,7 +52,7 @@ final class BrokerConnections {
                 missing -> new BrokerConnection(address, lane, transport, connectTimeoutNs, cluster));
     }
 
-    /** The given link if it has room for a read that may wait at the broker, or else another to the same lane. */
+    /** Returns the given connection if it has room for a long poll, or else another to the same lane. */
     BrokerConnection withRoomForRead(BrokerConnection first) {
         BrokerConnection link = first;
         for (int index = 1; link.requestsInFlight() >= READS_PER_LINK_MAX; index++) {
@@ -85,12 +66,8 @@ final class BrokerConnections {
     }
 
     /**
-     * A link that is ready, in turn over all brokers that are known, so that one that is wrong or slow is not asked
-     * again and again. Connects those that are not ready.
-     *
-     * @param view what is known
-     * @param nowNs now
-     * @return a ready link, or null if there is none yet
+     * Returns a ready connection or null, and starts connecting the others. Rotates over the known brokers so that a
+     * stale or slow one is not queried repeatedly.
      */
     @Nullable
     BrokerConnection any(MetadataSnapshot view, long nowNs) {
@@ -130,34 +107,19 @@ final class BrokerConnections {
         }
     }
 
-    /** Writes what was sent. */
     void flush() {
         links.values().forEach(BrokerConnection::flush);
     }
 
-    /**
-     * Drops links whose requests wait beyond their deadlines.
-     *
-     * @param nowNs now
-     */
     void checkDeadlines(long nowNs) {
         links.values().forEach(link -> link.checkDeadlines(nowNs));
     }
 
-    /**
-     * Closes all connections.
-     *
-     * @param why for messages
-     */
     void dropAll(String why) {
         links.values().forEach(link -> link.drop(why));
     }
 
-    /**
-     * Why no broker could be reached.
-     *
-     * @return address and last failure of each link
-     */
+    /** Returns the address and last failure of each connection, for error messages. */
     String failures() {
         final StringBuilder text = new StringBuilder();
         links.values()

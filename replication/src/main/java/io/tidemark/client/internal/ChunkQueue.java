@@ -10,10 +10,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands chunks from the client's thread to the consumer's, and their memory back. Bounded by what fetchers may have
- * outstanding.
- *
- * <p>The lock is for waiting only: a consumer that finds nothing must sleep until the client's thread has something.
+ * Passes chunks from the client thread to the consumer thread and recycles their buffers. The fetcher's prefetch limit
+ * bounds it. The lock is used only to block an idle consumer.
  */
 final class ChunkQueue {
     private static final int BUFFER_MIN = 16 * 1024;
@@ -25,15 +23,9 @@ final class ChunkQueue {
     private long signals;
     private volatile @Nullable TidemarkException ended;
 
-    /** An empty queue. */
-    ChunkQueue() {}
+    
 
-    /**
-     * Memory for a chunk. The client's thread.
-     *
-     * @param length bytes needed
-     * @return a buffer of at least that
-     */
+    /** Returns a buffer of at least this length. Client thread only. */
     UnsafeBuffer buffer(int length) {
         final UnsafeBuffer buffer = free.poll();
         return buffer != null && buffer.capacity() >= length
@@ -41,11 +33,7 @@ final class ChunkQueue {
                 : new UnsafeBuffer(new byte[Math.max(BUFFER_MIN, length)]);
     }
 
-    /**
-     * Adds a chunk. The client's thread.
-     *
-     * @param chunk next
-     */
+    /** Client thread only. */
     void add(FetchedChunk chunk) {
         chunks.add(chunk);
         if (ended != null) {
@@ -66,11 +54,7 @@ final class ChunkQueue {
         }
     }
 
-    /**
-     * Number of signals so far, to be taken before looking at what they tell of.
-     *
-     * @return count
-     */
+    /** Returns the signal count. Read it before checking the awaited condition. */
     long signals() {
         lock.lock();
         try {
@@ -80,14 +64,7 @@ final class ChunkQueue {
         }
     }
 
-    /**
-     * Waits for a signal after a count that was taken before. The consumer's thread.
-     *
-     * @param seen count
-     * @param clock of the client
-     * @param deadlineNs end of the wait
-     * @return false if the time is over
-     */
+    /** Waits until the signal count exceeds {@code seen}. Returns false on timeout. Consumer thread only. */
     boolean await(long seen, NanoClock clock, long deadlineNs) {
         lock.lock();
         try {
@@ -107,21 +84,13 @@ final class ChunkQueue {
         }
     }
 
-    /**
-     * The next chunk, which stays. The consumer's thread.
-     *
-     * @return null if there is none
-     */
+    /** Returns the first chunk, or null. Consumer thread only. */
     @Nullable
     FetchedChunk peek() {
         return chunks.peek();
     }
 
-    /**
-     * Takes the next chunk away and its memory back. The consumer's thread.
-     *
-     * @param chunk as {@link #peek()} gave it
-     */
+    /** Removes the chunk returned by {@link #peek()} and recycles its buffer. Consumer thread only. */
     void remove(FetchedChunk chunk) {
         chunks.remove();
         chunk.source().chunks().decrementAndGet();
@@ -136,22 +105,14 @@ final class ChunkQueue {
         chunks.forEach(FetchedChunk::detachIfIdle);
     }
 
-    /**
-     * Ends all waits for good. The client's thread.
-     *
-     * @param why what the consumer hears
-     */
+    /** Closes the queue and ends all waits. Client thread only. */
     void end(TidemarkException why) {
         ended = why;
         chunks.forEach(FetchedChunk::release);
         signal();
     }
 
-    /**
-     * Throws if the consumer has ended.
-     *
-     * @throws TidemarkException as given to {@link #end}
-     */
+    /** Throws the exception passed to {@link #end}, if any. */
     void checkOpen() {
         final TidemarkException why = ended;
         if (why != null) {

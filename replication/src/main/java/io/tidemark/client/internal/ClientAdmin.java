@@ -18,18 +18,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** {@link Admin} by calls of the client's agent. Any thread. */
+/** Implements {@link Admin} with calls that run on the client agent. Thread-safe. */
 final class ClientAdmin implements Admin {
-    /** Times to ask another broker about a topic that one does not know: about a second. */
+    /** Retries on other brokers when a topic is unknown; about one second in total. */
     private static final int INSIST = 20;
 
     private final ClientAgent.Context context;
 
-    /**
-     * Administration by a client.
-     *
-     * @param context of the client
-     */
     ClientAdmin(ClientAgent.Context context) {
         this.context = context;
     }
@@ -75,7 +70,7 @@ final class ClientAdmin implements Admin {
             }
             isCreated = false;
         }
-        // So that the caller can use it at once, whichever broker it asks next.
+        // Wait for the metadata, so that the caller can use the topic immediately.
         try {
             context.agent().awaitTopic(topic.name(), Deadlines.left(nowNs(), deadlineNs));
         } catch (TidemarkException failure) {
@@ -140,7 +135,7 @@ final class ClientAdmin implements Admin {
     @Override
     public List<PartitionOutcome> reassign(List<PartitionMove> moves) {
         if (moves.isEmpty()) {
-            throw new IllegalArgumentException("no partition is named: moves=[]; name at least one");
+            throw new IllegalArgumentException("no partitions given: moves=[]; specify at least one");
         }
         return partitions(
                 "reassigning partitions",
@@ -192,7 +187,7 @@ final class ClientAdmin implements Admin {
         }
     }
 
-    /** The controller must give up before this client does, so that its reason is heard. */
+    /** The controller must time out first, so that its error reaches the caller. */
     private int brokerTimeoutMs() {
         return (int) Math.min(Integer.MAX_VALUE, context.requestTimeoutNs() / 4 * 3 / 1_000_000L);
     }

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The duty cycle of a client: the network, then what application threads asked for, then senders, fetchers and calls,
- * then one flush. It owns everything below it; application threads reach it by {@link #execute}, {@link #wakeUp} and
- * what is published.
+ * The client's duty cycle: polls the network, runs application commands, drives senders, fetchers and calls, then
+ * flushes once. Application threads interact with it only through {@link #execute}, {@link #wakeUp} and published
+ * state.
  */
 final class ClientAgent implements Agent, IdleStrategy {
     private static final Logger LOG = LoggerFactory.getLogger(ClientAgent.class);
@@ -39,16 +39,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private static final int COMMANDS_PER_CYCLE_MAX = 256;
     private static final long AWAIT_MS = 100;
 
-    /**
-     * What the parts of a client share.
-     *
-     * @param agent that drives them
-     * @param links to the brokers; owned by the client's thread
-     * @param metadata owned by the client's thread
-     * @param calls owned by the client's thread
-     * @param requestTimeoutNs longest wait for a reply
-     * @param clocks time
-     */
+    /** State shared by the client's components. Only the client thread may use the connections, metadata and calls. */
     record Context(
             ClientAgent agent,
             BrokerConnections links,
@@ -56,31 +47,16 @@ final class ClientAgent implements Agent, IdleStrategy {
             Calls calls,
             long requestTimeoutNs,
             Clocks clocks) {
-        /**
-         * Monotonic time.
-         *
-         * @return any thread
-         */
         NanoClock clock() {
             return clocks.nanoClock();
         }
 
-        /**
-         * Time of day, for records.
-         *
-         * @return any thread
-         */
         EpochClock epochClock() {
             return clocks.epochClock();
         }
     }
 
-    /**
-     * Time.
-     *
-     * @param nanoClock monotonic, in nanoseconds
-     * @param epochClock milliseconds since 1970
-     */
+    /** The monotonic clock for deadlines and the wall clock for record timestamps. */
     record Clocks(NanoClock nanoClock, EpochClock epochClock) {}
 
     private final List<HostPort> bootstrap;
@@ -103,14 +79,6 @@ final class ClientAgent implements Agent, IdleStrategy {
     private long deadlinesAtNs;
     private long parkNs = PARK_IDLE_NS;
 
-    /**
-     * An agent that was not started.
-     *
-     * @param bootstrap addresses that the client was given
-     * @param config times
-     * @param transports opens the client's network
-     * @param clocks time
-     */
     ClientAgent(List<HostPort> bootstrap, ClientConfig config, TransportFactory transports, Clocks clocks) {
         this.bootstrap = bootstrap;
         this.config = config;
@@ -118,11 +86,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         this.clocks = clocks;
     }
 
-    /**
-     * What the parts share, once the agent has started.
-     *
-     * @return completed on the client's thread
-     */
+    /** Returns a future that the client thread completes once the agent has started. */
     CompletableFuture<Context> started() {
         return started;
     }
@@ -217,16 +181,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         // Keeps no state from one wait to the next.
     }
 
-    /**
-     * Notes that the client ends without having been closed; {@link #onClose()} comes next. The client's thread.
-     *
-     * @param cause what ended it
-     */
+    /** Records a fatal error; {@link #onClose()} follows. Client thread only. */
     void failed(Throwable cause) {
         failure = cause;
     }
 
-    /** Asks the client's thread to end. Any thread. */
+    /** Asks the client's thread to end. Thread-safe. */
     void requestStop() {
         stopping = true;
         wakeUp();
@@ -252,7 +212,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         return cause == null
                 ? new ClientClosedException("the client is closed")
                 : new ClientClosedException(
-                        "the client has ended by itself: " + cause + "; close it and connect again", cause);
+                        "the client stopped unexpectedly: " + cause + "; close it and connect again", cause);
     }
 
     @Override
@@ -262,7 +222,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         final Context current = context;
         started.completeExceptionally(why);
         if (current != null) {
-            runCommandsToTheLast();
+            drainCommands();
         }
         consumers.forEach(consumer -> finish(() -> consumer.end(why)));
         producers.forEach(producer -> finish(() -> producer.end(why)));
@@ -277,8 +237,8 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    /** Producers and calls that were added but not seen yet must be ended like the others. */
-    private void runCommandsToTheLast() {
+    /** Producers and calls that are still queued must be failed too. */
+    private void drainCommands() {
         Runnable command = commands.poll();
         while (command != null) {
             finish(command);
@@ -286,12 +246,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    /** What comes last must end too, although something before it cannot: after an error anything may be half done. */
+    /** Runs one shutdown step. After an error any step may fail, and the rest must still run. */
     private static void finish(Runnable ending) {
         try {
             ending.run();
         } catch (Throwable e) {
-            LOG.error("a part of the client could not be ended", e);
+            LOG.error("failed to close a client component", e);
         }
     }
 
@@ -311,16 +271,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         return current;
     }
 
-    /**
-     * What is known of the cluster. Any thread, once started.
-     *
-     * @return an immutable view
-     */
+    /** Returns the current metadata. Thread-safe once started. */
     MetadataSnapshot view() {
         return started.join().metadata.view();
     }
 
-    /** Makes the agent look at its queues soon. Any thread. */
+    /** Wakes the client thread. Thread-safe. */
     void wakeUp() {
         final Transport current = transport;
         if (current != null) {
@@ -328,25 +284,20 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    /**
-     * Whether the calling thread is the client's, as in a callback.
-     *
-     * @return then nothing may block
-     */
+    /** Returns whether the caller is on the client thread, as in a callback, and so must not block. */
     boolean isOwnThread() {
         return Thread.currentThread() == thread;
     }
 
     /**
-     * Runs something on the client's thread. Any thread.
+     * Queues a short, non-blocking command for the client thread. Thread-safe.
      *
-     * @param command short, never blocking
      * @throws ClientClosedException if the client is closed
      */
     void execute(Runnable command) {
         checkOpen();
         commands.add(command);
-        // Once more: a command that came after the last look at the queue is never run.
+        // Check again: a command queued after the final drain never runs.
         checkOpen();
         wakeUp();
     }
@@ -358,44 +309,26 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    /**
-     * Runs something on the client's thread and waits for what it gives. Any thread but the client's.
-     *
-     * @param question short, never blocking
-     * @param <T> kind of result
-     * @return the result
-     * @throws ClientClosedException if the client is closed
-     */
-    <T> T inspect(Supplier<T> question) {
+    /** Like {@link #execute}, but waits for the result. Must not be called on the client thread. */
+    <T> T inspect(Supplier<T> query) {
         final CompletableFuture<T> result = new CompletableFuture<>();
-        execute(() -> result.complete(question.get()));
+        execute(() -> result.complete(query.get()));
         return await(result);
     }
 
-    /**
-     * Makes a call and waits for its answer. Any thread but the client's.
-     *
-     * @param call not begun before
-     * @param <T> kind of answer
-     * @return the answer
-     * @throws TidemarkException if it failed
-     */
+    /** Starts a call and waits for its result. Must not be called on the client thread. */
     <T> T ask(Call<T> call) {
         execute(() -> context().calls.add(call));
         return await(call.result());
     }
 
     /**
-     * Waits for something that the client's thread completes. Any thread but the client's.
-     *
-     * @param future that ends by a deadline of its own, or with the client
-     * @param <T> kind of result
-     * @return the result
-     * @throws TidemarkException if it failed
+     * Waits for a future that has its own deadline, or until the client closes. Must not be called on the client
+     * thread.
      */
     <T> T await(CompletableFuture<T> future) {
         if (isOwnThread()) {
-            throw new IllegalStateException("a blocking call was made from a callback: it would wait for itself");
+            throw new IllegalStateException("a blocking call was made from a callback: it would deadlock");
         }
         while (true) {
             try {
@@ -421,12 +354,9 @@ final class ClientAgent implements Agent, IdleStrategy {
     }
 
     /**
-     * Waits until a topic is known. Any thread.
+     * Waits for a topic's metadata. Thread-safe.
      *
-     * @param topic name
-     * @param timeoutNs longest wait
-     * @return what is known of it
-     * @throws UnknownTopicException if the brokers do not know it, or if this is the client's thread, which cannot wait
+     * @throws UnknownTopicException if the topic does not exist, or is not cached and the caller is the client thread
      */
     TopicDescription awaitTopic(String topic, long timeoutNs) {
         final TopicDescription known = view().topic(topic);
@@ -436,7 +366,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
         if (isOwnThread()) {
             throw new UnknownTopicException("topic not known yet: topic=" + topic
-                    + "; a callback cannot wait, so send to a topic elsewhere first");
+                    + "; a callback cannot wait, so first send to the topic from another thread");
         }
         final TopicWait wait = new TopicWait(topic, clocks.nanoClock().nanoTime(), timeoutNs);
         execute(() -> {
@@ -446,20 +376,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         return await(wait.result());
     }
 
-    /**
-     * Drives a producer from now on. Any thread.
-     *
-     * @param producer new
-     */
+    /** Registers a producer. Thread-safe. */
     void add(ClientProducer producer) {
         execute(() -> producers.add(producer));
     }
 
-    /**
-     * Ends a producer. Any thread but the client's; does nothing if the client is closed.
-     *
-     * @param producer flushed
-     */
+    /** Closes a flushed producer, unless the client is closed. Must not be called on the client thread. */
     void remove(ClientProducer producer) {
         end(() -> {
             producers.remove(producer);
@@ -467,20 +389,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         });
     }
 
-    /**
-     * Drives a consumer from now on. Any thread.
-     *
-     * @param consumer new
-     */
+    /** Registers a consumer. Thread-safe. */
     void add(ClientConsumer consumer) {
         execute(() -> consumers.add(consumer));
     }
 
-    /**
-     * Ends a consumer. Any thread but the client's; does nothing if the client is closed.
-     *
-     * @param consumer of this client
-     */
+    /** Closes a consumer, unless the client is closed. Must not be called on the client thread. */
     void remove(ClientConsumer consumer) {
         end(() -> {
             consumers.remove(consumer);
@@ -499,7 +413,7 @@ final class ClientAgent implements Agent, IdleStrategy {
                 return true;
             });
         } catch (ClientClosedException e) {
-            // The client ended meanwhile, and everything with it: that is what was wanted.
+            // The client closed concurrently, which closed the producer or consumer too.
             ended = e;
         } catch (TidemarkException interrupted) {
             LOG.debug("close was interrupted; the client's thread finishes it", interrupted);

@@ -22,7 +22,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** The application's side of a consumer. One thread at a time, but for {@link #close()}. */
+/** The application side of a consumer. Not thread-safe, except for {@link #close()}. */
 final class ClientConsumer implements Consumer {
     private static final int CHUNKS_PER_POLL_MAX = 64;
 
@@ -33,18 +33,12 @@ final class ClientConsumer implements Consumer {
     private final Fetcher fetcher;
     private final RecordBatch batch = new RecordBatch();
     private final CurrentRecord view = new CurrentRecord();
-    /** Records that the current poll has handed over. */
-    private int handedOver;
+    /** The number of records that the current poll has delivered. */
+    private int deliveredCount;
 
     private List<AssignedPartition> assigned = List.of();
     private volatile boolean closed;
 
-    /**
-     * A consumer; its fetcher is to be driven by the agent.
-     *
-     * @param config of it
-     * @param context of the client
-     */
     ClientConsumer(ConsumerConfig config, ClientAgent.Context context) {
         this.agent = context.agent();
         this.clock = context.clock();
@@ -52,11 +46,7 @@ final class ClientConsumer implements Consumer {
         this.fetcher = new Fetcher(config, context, chunks);
     }
 
-    /**
-     * The client's side of this consumer.
-     *
-     * @return owned by the client's thread
-     */
+    /** Returns the fetcher, which only the client thread may use. */
     Fetcher fetcher() {
         return fetcher;
     }
@@ -154,7 +144,7 @@ final class ClientConsumer implements Consumer {
                 }
                 throw new TidemarkException(
                         ErrorCode.REQUEST_TIMED_OUT,
-                        "the start of a partition is not known in time: topic=" + partition.topic() + ", partition="
+                        "timed out resolving the start offset: topic=" + partition.topic() + ", partition="
                                 + partition.partition() + "; check that its leader is running"
                                 + agent.cluster().warning(),
                         null);
@@ -202,7 +192,7 @@ final class ClientConsumer implements Consumer {
     }
 
     private int drain(RecordHandler handler) {
-        handedOver = 0;
+        deliveredCount = 0;
         for (int i = 0; i < CHUNKS_PER_POLL_MAX; i++) {
             final FetchedChunk chunk = chunks.peek();
             if (chunk == null) {
@@ -211,19 +201,19 @@ final class ClientConsumer implements Consumer {
             final boolean current =
                     chunk.generation() == chunk.source().generation() && assigned.contains(chunk.source());
             if (current && chunk.failure() != null) {
-                if (handedOver > 0) {
-                    // First what was handed over, the failure by the next poll.
+                if (deliveredCount > 0) {
+                    // Return the delivered records first; the next poll reports the failure.
                     break;
                 }
                 remove(chunk);
                 throw chunk.failure();
             }
-            if (current && !handOver(chunk, handler)) {
+            if (current && !deliver(chunk, handler)) {
                 break;
             }
             remove(chunk);
         }
-        return handedOver;
+        return deliveredCount;
     }
 
     private void remove(FetchedChunk chunk) {
@@ -234,8 +224,8 @@ final class ClientConsumer implements Consumer {
         }
     }
 
-    /** False if there is a bad batch behind records of this poll: the next poll begins with it. */
-    private boolean handOver(FetchedChunk chunk, RecordHandler handler) {
+    /** Returns false if a corrupt batch follows records of this poll; the next poll starts at that batch. */
+    private boolean deliver(FetchedChunk chunk, RecordHandler handler) {
         final AssignedPartition source = chunk.source();
         if (!chunk.pin()) {
             // Closed by another thread.
@@ -256,10 +246,10 @@ final class ClientConsumer implements Consumer {
                 source.advance(batch.nextOffset());
             }
         } catch (InvalidBatchException | InternalError e) {
-            if (handedOver > 0) {
+            if (deliveredCount > 0) {
                 return false;
             }
-            // Dropped and fetched again: maybe another replica, or another try, brings good bytes.
+            // Discard and refetch: a retry or another replica may return intact data.
             remove(chunk);
             seek(source, source.position());
             if (e instanceof MissingCodecException missing) {
@@ -267,7 +257,7 @@ final class ClientConsumer implements Consumer {
             }
             throw new TidemarkException(
                     ErrorCode.CORRUPT_BATCH,
-                    "damaged batch received: topic=" + source.topic() + ", partition=" + source.partition()
+                    "corrupt batch received: topic=" + source.topic() + ", partition=" + source.partition()
                             + ", position=" + source.position() + ", cause=" + e.getMessage(),
                     e);
         } finally {
@@ -282,7 +272,7 @@ final class ClientConsumer implements Consumer {
             if (cursor.offset() >= source.position()) {
                 handler.onRecord(view.at(source, cursor));
                 source.advance(cursor.offset() + 1);
-                handedOver++;
+                deliveredCount++;
             }
         }
     }
@@ -295,11 +285,7 @@ final class ClientConsumer implements Consumer {
         }
     }
 
-    /**
-     * Ends it. The client's thread.
-     *
-     * @param why what later calls hear
-     */
+    /** Closes the consumer; later calls throw the given exception. Client thread only. */
     void end(TidemarkException why) {
         fetcher.assign(List.of());
         chunks.end(why);
@@ -319,7 +305,7 @@ final class ClientConsumer implements Consumer {
         private RecordCursor cursor() {
             final RecordCursor current = cursor;
             if (current == null) {
-                throw new IllegalStateException("no record is being handed over");
+                throw new IllegalStateException("no record is being delivered");
             }
             return current;
         }

@@ -26,9 +26,7 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The application's side of a producer: routes records and puts them into the queues of their partitions. Any thread.
- */
+/** The application side of a producer: routes records to their partition queues. Thread-safe. */
 final class ClientProducer implements Producer {
     /** Bytes of a batch before its first record. */
     private static final int BATCH_HEADER_BYTES = 61;
@@ -50,10 +48,7 @@ final class ClientProducer implements Producer {
     private final long blockTimeoutNs;
     private final long deliveryTimeoutNs;
 
-    /**
-     * A lock, since threads that flush must wait for the client's thread. It is touched per batch only while somebody
-     * flushes.
-     */
+    /** Lets flushing threads wait for the client thread. Taken per batch, and only during a flush. */
     private final ReentrantLock flushLock = new ReentrantLock();
 
     private final Condition completed = flushLock.newCondition();
@@ -61,12 +56,6 @@ final class ClientProducer implements Producer {
     private volatile boolean closeInterrupted;
     private volatile @Nullable TidemarkException ended;
 
-    /**
-     * A producer; its sender is to be driven by the agent.
-     *
-     * @param config of it
-     * @param context of the client
-     */
     ClientProducer(ProducerConfig config, ClientAgent.Context context) {
         this.config = config;
         this.agent = context.agent();
@@ -81,11 +70,7 @@ final class ClientProducer implements Producer {
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
     }
 
-    /**
-     * The client's side of this producer.
-     *
-     * @return owned by the client's thread
-     */
+    /** Returns the sender, which only the client thread may use. */
     Sender sender() {
         return sender;
     }
@@ -300,7 +285,7 @@ final class ClientProducer implements Producer {
         return keyLength + valueLength + headersBytes;
     }
 
-    /** The queue for a record, or null if the topic is unknown, which the callback has then been told. */
+    /** Returns the record's queue. If the topic is unknown, fails the callback and returns null. */
     private @Nullable PartitionQueue route(String topic, long partition, long keyHash, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
         TopicQueues queues = topics.get(topic);
@@ -354,7 +339,7 @@ final class ClientProducer implements Producer {
                     + ", partition=" + queue.partition() + "; the record was not sent");
         }
         checkOpen();
-        throw new BackPressureException("no memory for a record in time: topic=" + queue.topic() + ", partition="
+        throw new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
                 + config.blockTimeout() + "; send more slowly, or raise bufferBytes"
                 + agent.cluster().warning());
@@ -374,7 +359,7 @@ final class ClientProducer implements Producer {
     @Override
     public void flush() {
         if (agent.isOwnThread()) {
-            throw new IllegalStateException("flush called from a callback: it would wait for itself");
+            throw new IllegalStateException("flush called from a callback: it would deadlock");
         }
         final List<PartitionQueue> queues = allQueues();
         final long[] targets = new long[queues.size()];
@@ -426,10 +411,10 @@ final class ClientProducer implements Producer {
             return;
         }
         if (agent.isOwnThread()) {
-            throw new IllegalStateException("the producer was closed from a callback: it would wait for itself");
+            throw new IllegalStateException("the producer was closed from a callback: it would deadlock");
         }
         closed = true;
-        // Whoever closes it a second time meanwhile waits as well: nothing is completed after a close has returned.
+        // A concurrent close waits too, so that no send completes after any close returns.
         try {
             flush();
         } catch (TidemarkException interrupted) {
@@ -442,7 +427,7 @@ final class ClientProducer implements Producer {
         agent.remove(this);
     }
 
-    /** Finishes an interrupted close once all records are completed, and then returns true. The client's thread. */
+    /** Finishes an interrupted close once all records are completed, and then returns true. Client thread only. */
     boolean finishInterruptedClose() {
         if (!closeInterrupted || !sender.isIdle()) {
             return false;
@@ -451,11 +436,7 @@ final class ClientProducer implements Producer {
         return true;
     }
 
-    /**
-     * Fails what is not completed. The client's thread only.
-     *
-     * @param failure why
-     */
+    /** Fails all incomplete sends. Client thread only. */
     void end(TidemarkException failure) {
         if (ended != null) {
             return;

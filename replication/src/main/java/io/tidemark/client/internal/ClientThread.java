@@ -6,10 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread of a client. Any other thread may {@link #stop} it, also several at once.
+ * Runs the client agent. Other threads may call {@link #stop} concurrently.
  *
- * <p>Whatever else ends the thread is told to the agent, so that all that is under way fails with it. Agrona's
- * {@code AgentRunner} does not close an agent that threw an {@link Error}: whoever waited for it would wait for ever.
+ * <p>Any other exit is reported to the agent, which fails all pending operations. Agrona's {@code AgentRunner} does not
+ * close an agent that threw an {@link Error}, so callers would wait forever.
  */
 final class ClientThread {
     private static final Logger LOG = LoggerFactory.getLogger(ClientThread.class);
@@ -25,12 +25,6 @@ final class ClientThread {
         thread.setDaemon(true);
     }
 
-    /**
-     * Starts an agent.
-     *
-     * @param agent what the thread runs; closed when it ends
-     * @return the running thread
-     */
     static ClientThread start(ClientAgent agent) {
         final ClientThread started = new ClientThread(agent);
         started.thread.start();
@@ -55,13 +49,13 @@ final class ClientThread {
         try {
             agent.onClose();
         } catch (Throwable thrown) {
-            LOG.error("the client could not be closed in good order", thrown);
+            LOG.error("the client could not be closed cleanly", thrown);
         }
     }
 
     private void failed(Throwable cause) {
         agent.failed(cause);
-        LOG.error("the client's thread ended; the client is of no use any more: close it and connect again", cause);
+        LOG.error("the client thread failed; close the client and connect again", cause);
     }
 
     /**

@@ -15,13 +15,6 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
     private final int broker;
     private final Metadata metadata;
 
-    /**
-     * A call.
-     *
-     * @param broker id
-     * @param metadata of the client
-     * @param deadlineNs when it fails
-     */
     DescribeBrokerCall(int broker, Metadata metadata, long deadlineNs) {
         super("describing broker " + broker, deadlineNs);
         this.broker = broker;
@@ -54,7 +47,7 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
             again(code, code + ": " + code.text());
         } else if (reply.brokerId() != broker) {
             metadata.refresh();
-            again(ErrorCode.REQUEST_TIMED_OUT, "another broker answers there: broker=" + reply.brokerId());
+            again(ErrorCode.REQUEST_TIMED_OUT, "a different broker replied at this address: broker=" + reply.brokerId());
         } else {
             final Map<String, Long> counters = new TreeMap<>();
             for (DescribeBrokerReplyDecoder.CountersDecoder counter : reply.counters()) {

@@ -1,44 +1,32 @@
 package io.tidemark.client.internal;
 
 /**
- * Where each leader epoch began in what a consumer has fetched of a partition since its last seek. When a leader lacks
- * some of that, this tells from where on: two logs may be as long and differ in their last records. Owned by the
- * client's thread.
+ * The start offset of each leader epoch fetched since the last seek. Used to find where a new leader diverges, since
+ * logs of equal length can differ in their last records. Client thread only.
  */
 final class FetchedEpochs {
-    /** Stands for no epoch: nothing was fetched since the last seek. */
+    /** Nothing has been fetched since the last seek. */
     static final int NO_EPOCH = -1;
 
-    /** The last ones are kept. Who leads after a loss has the farthest log, so that it lacks a few at most. */
+    /** Only recent epochs are needed: an unclean election picks the longest log, which lacks at most a few. */
     private static final int KEPT = 64;
 
     private final int[] epochs = new int[KEPT];
     private final long[] starts = new long[KEPT];
     private int count;
 
-    /** No epochs. */
-    FetchedEpochs() {}
+    
 
-    /** Forgets all: the consumer goes elsewhere. */
     void clear() {
         count = 0;
     }
 
-    /**
-     * The epoch of the last batch.
-     *
-     * @return {@link #NO_EPOCH} if there was none
-     */
+    /** Returns the epoch of the last batch, or {@link #NO_EPOCH}. */
     int last() {
         return count == 0 ? NO_EPOCH : epochs[(count - 1) % KEPT];
     }
 
-    /**
-     * Notes a batch.
-     *
-     * @param epoch of its leader; nothing happens if it is not above the last one
-     * @param offset of its first record that was wanted
-     */
+    /** Records the first requested offset of a batch, if its epoch is newer than the last. */
     void add(int epoch, long offset) {
         if (epoch > last()) {
             epochs[count % KEPT] = epoch;
@@ -48,11 +36,10 @@ final class FetchedEpochs {
     }
 
     /**
-     * From where on the leader does not have what was fetched.
+     * Returns the first fetched offset that the leader lacks, at most {@code endOffset}.
      *
-     * @param endOffset where the last epoch that both know ends in the leader's log
-     * @param commonEpoch that epoch, {@link #NO_EPOCH} if the leader's log begins later
-     * @return an offset, not above {@code endOffset}
+     * @param endOffset the end of the last common epoch in the leader's log
+     * @param commonEpoch that epoch, or {@link #NO_EPOCH} if the leader's log starts later
      */
     long lostFrom(long endOffset, int commonEpoch) {
         if (commonEpoch == NO_EPOCH) {

@@ -20,8 +20,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * Fetches for one consumer: one request per partition under way, and at most {@link #CHUNKS_MAX} answers that wait to
- * be consumed. Owned by the client's thread.
+ * Fetches for one consumer, with one request in flight and at most {@link #CHUNKS_MAX} unconsumed replies per
+ * partition. Client thread only.
  */
 final class Fetcher {
     /** Chunks per partition that are fetched ahead of the consumer. */
@@ -43,13 +43,6 @@ final class Fetcher {
     private long detachAtNs;
     private long idleNs = FOREVER_NS;
 
-    /**
-     * A fetcher of nothing.
-     *
-     * @param config of the consumer
-     * @param context of the client
-     * @param chunks where answers go
-     */
     Fetcher(ConsumerConfig config, ClientAgent.Context context, ChunkQueue chunks) {
         this.config = config;
         this.context = context;
@@ -57,21 +50,12 @@ final class Fetcher {
         this.detachAtNs = context.clock().nanoTime();
     }
 
-    /**
-     * Fetches these partitions from now on.
-     *
-     * @param assigned immutable
-     */
+    /** Replaces the assignment. The list must be immutable. */
     void assign(List<AssignedPartition> assigned) {
         partitions = assigned;
     }
 
-    /**
-     * Sends the requests that are due.
-     *
-     * @param now in nanoseconds
-     * @return count of requests sent
-     */
+    /** Sends the requests that are due and returns their number. */
     int tick(long now) {
         nowNs = now;
         idleNs = FOREVER_NS;
@@ -95,11 +79,7 @@ final class Fetcher {
         return sent;
     }
 
-    /**
-     * How long the client may sleep for all that this fetcher knows.
-     *
-     * @return nanoseconds
-     */
+    /** Returns how long the client thread may park before this fetcher has work. */
     long idleNs() {
         return idleNs;
     }
@@ -113,7 +93,7 @@ final class Fetcher {
             context.metadata().refresh();
             stop(
                     partition,
-                    new UnknownTopicException("the topic is not there any more: topic=" + partition.topic()
+                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic()
                             + ", partition=" + partition.partition() + ", position=" + partition.fetchOffset()));
             return false;
         }
@@ -121,7 +101,7 @@ final class Fetcher {
             stop(
                     partition,
                     new OffsetOutOfRangeException(
-                            "the topic was deleted and created anew: topic=" + partition.topic() + ", partition="
+                            "the topic was deleted and recreated: topic=" + partition.topic() + ", partition="
                                     + partition.partition() + ", position=" + partition.fetchOffset()
                                     + "; seek to the beginning to read the new one",
                             partition.topic(),
@@ -217,7 +197,7 @@ final class Fetcher {
             return;
         }
         if (next <= partition.fetchOffset()) {
-            // All of it is before what we want: the broker may send only batches that reach beyond.
+            // A valid reply must extend past the fetch offset.
             onError(partition, ErrorCode.CORRUPT_BATCH, "batches end at offset " + next);
             return;
         }
@@ -254,7 +234,7 @@ final class Fetcher {
         return new OffsetOutOfRangeException(
                 "position outside the log: topic=" + partition.topic() + ", partition=" + partition.partition()
                         + ", position=" + partition.fetchOffset() + ", logStartOffset=" + logStartOffset
-                        + ", endOffset=" + endOffset + "; seek into that range to go on",
+                        + ", endOffset=" + endOffset + "; seek into that range to continue",
                 partition.topic(),
                 partition.partition(),
                 logStartOffset,

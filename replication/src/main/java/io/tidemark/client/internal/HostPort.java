@@ -3,21 +3,14 @@ package io.tidemark.client.internal;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Address of a broker.
- *
- * @param host name or address; IPv6 addresses stand in brackets when written
- * @param port 1 to 65535
- */
+/** A broker address. In text form, IPv6 addresses are enclosed in brackets. */
 record HostPort(String host, int port) {
     private static final int PORT_MAX = 65_535;
 
     /**
-     * Reads a list of addresses.
+     * Parses a comma-separated list of one or more {@code host:port} addresses.
      *
-     * @param text host:port, separated by commas
-     * @return one or more
-     * @throws IllegalArgumentException naming the part that is no address
+     * @throws IllegalArgumentException naming the malformed address
      */
     static List<HostPort> parse(String text) {
         final List<HostPort> addresses = new ArrayList<>();

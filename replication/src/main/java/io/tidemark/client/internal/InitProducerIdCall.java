@@ -9,22 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks any broker for a producer id, or for the next epoch of one. */
 final class InitProducerIdCall extends Call<InitProducerIdCall.Granted> {
-    /**
-     * What a producer may call itself.
-     *
-     * @param producerId id
-     * @param producerEpoch epoch
-     */
+    /** The identity that a broker granted. */
     record Granted(long producerId, short producerEpoch) {}
 
     private final Granted previous;
 
-    /**
-     * A call.
-     *
-     * @param previous what the producer called itself so far; −1, −1 for a new id
-     * @param deadlineNs when it fails
-     */
+    /** {@code previous} is the current id and epoch, or (-1, -1) to request a new id. */
     InitProducerIdCall(Granted previous, long deadlineNs) {
         super("request for a producer id", deadlineNs);
         this.previous = previous;

@@ -5,10 +5,7 @@ import io.tidemark.client.TopicDescription;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Where the leader of a partition is, down to its lane, looked up again only when the client's view has changed. Owned
- * by the client's thread.
- */
+/** Caches the connection to a partition leader's lane until the metadata changes. Client thread only. */
 final class LeaderRoute {
     private final boolean forReads;
     private @Nullable MetadataSnapshot seen;
@@ -30,15 +27,7 @@ final class LeaderRoute {
         return new LeaderRoute(true);
     }
 
-    /**
-     * Looks the leader up.
-     *
-     * @param view what is known
-     * @param links to all brokers
-     * @param topic name
-     * @param partition from 0
-     * @return the link to its leader; null if it has none, or is not known
-     */
+    /** Returns the connection to the leader, or null if no leader is known. */
     @Nullable
     BrokerConnection find(MetadataSnapshot view, BrokerConnections links, String topic, int partition) {
         if (view != seen) {
@@ -57,21 +46,13 @@ final class LeaderRoute {
         return forReads && link != null ? links.withRoomForRead(link) : link;
     }
 
-    /**
-     * Id of the topic as last looked up.
-     *
-     * @return null before the topic was known
-     */
+    /** Returns the topic id from the last lookup; null until the topic is known. */
     @Nullable
     UUID topicId() {
         return topicId;
     }
 
-    /**
-     * Term of the leader as last looked up.
-     *
-     * @return −1 before the topic was known
-     */
+    /** Returns the leader epoch from the last lookup; -1 until the topic is known. */
     int leaderEpoch() {
         return leaderEpoch;
     }

@@ -9,16 +9,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps a client's view of its cluster fresh: asks when somebody wants it, and every minute. Owned by the client's
- * thread; {@link #view()} is for any thread.
- */
+/** Refreshes the client's metadata on demand and every minute. Client thread only, except for {@link #view()}. */
 final class Metadata {
     private static final long PAUSE_NS = 50_000_000L;
     private static final long AGE_MAX_NS = 60_000_000_000L;
     private static final long CALL_NS = 5_000_000_000L;
 
-    /** At least two seconds of asking, since a broker may hear of a new topic late. */
+    /** At least two seconds of retries, because a new topic may reach a broker late. */
     private static final int GONE_MISSES = 40;
 
     private final Set<String> topics = new HashSet<>();
@@ -29,66 +26,38 @@ final class Metadata {
     private boolean asked;
     private long askedAtNs;
 
-    /**
-     * What is known.
-     *
-     * @return an immutable view
-     */
     MetadataSnapshot view() {
         return view;
     }
 
-    /** Asks for a refresh, soon. */
+    /** Schedules a refresh. */
     void refresh() {
         wanted = true;
     }
 
-    /**
-     * Keeps a topic fresh from now on.
-     *
-     * @param topic name
-     */
+    /** Includes a topic in future refreshes. */
     void add(String topic) {
         if (topics.add(topic)) {
             wanted = true;
         }
     }
 
-    /**
-     * Whether a topic that somebody uses is not there any more: the brokers have said so for a while.
-     *
-     * @param topic name
-     * @return false again as soon as one knows it
-     */
+    /** Returns whether brokers have reported the topic as unknown for long enough to consider it deleted. */
     boolean isGone(String topic) {
         return misses.getOrDefault(topic, 0) >= GONE_MISSES;
     }
 
-    /**
-     * How often brokers said, in a row, that they do not know a topic.
-     *
-     * @param topic name
-     * @return 0 if it is known or nobody was asked
-     */
+    /** Returns the number of consecutive replies that reported the topic as unknown. */
     int misses(String topic) {
         return misses.getOrDefault(topic, 0);
     }
 
-    /**
-     * Stops keeping a topic that does not exist.
-     *
-     * @param topic name
-     */
+    /** Stops refreshing a topic that does not exist. */
     void remove(String topic) {
         topics.remove(topic);
         misses.remove(topic);
     }
 
-    /**
-     * Takes what a reply says.
-     *
-     * @param reply to any question
-     */
     void learn(MetadataReplyReader reply) {
         reply.failures().forEach((topic, code) -> {
             if (code == ErrorCode.UNKNOWN_TOPIC) {
@@ -99,12 +68,7 @@ final class Metadata {
         view = view.with(reply.cluster(), reply.topics());
     }
 
-    /**
-     * Asks if it is time to.
-     *
-     * @param calls to ask by
-     * @param nowNs now
-     */
+    /** Starts a refresh if one is due. */
     void tick(Calls calls, long nowNs) {
         final MetadataCall running = call;
         if (running != null) {

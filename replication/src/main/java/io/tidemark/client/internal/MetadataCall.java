@@ -8,18 +8,17 @@ import io.tidemark.wire.sbe.MetadataRequestEncoder;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Asks any broker what it knows. */
+/** Requests metadata from any broker. */
 final class MetadataCall extends Call<MetadataReplyReader> {
     private final Collection<String> topics;
 
     private int insistLeft;
 
     /**
-     * A call for topics.
+     * Creates a call.
      *
-     * @param topics by name; empty for all
-     * @param insist how often to ask another broker when one does not know a topic, 0 to take its word for it
-     * @param deadlineNs when it fails
+     * @param topics the topic names; empty for all
+     * @param insist how often to try another broker when a topic is unknown
      */
     MetadataCall(Collection<String> topics, int insist, long deadlineNs) {
         super("metadata request", deadlineNs);

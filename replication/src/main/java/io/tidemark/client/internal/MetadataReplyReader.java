@@ -20,25 +20,16 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * What a MetadataReply says.
+ * A decoded copy of a MetadataReply.
  *
- * @param code outcome of the whole request
- * @param cluster brokers and controller
- * @param topics those without error, sorted by name
- * @param failures code by name of the others
+ * @param code the outcome of the whole request
+ * @param topics the topics without an error, sorted by name
+ * @param failures the errors of the other topics, by name
  */
 record MetadataReplyReader(
         ErrorCode code, ClusterDescription cluster, List<TopicDescription> topics, Map<String, ErrorCode> failures) {
     private static final short LEAVING = 1;
 
-    /**
-     * Reads a reply.
-     *
-     * @param reader to decode with
-     * @param frame that came
-     * @return everything in it, copied
-     * @throws WireFormatException if the bytes are no such reply
-     */
     static MetadataReplyReader read(MessageReader reader, Frame frame) {
         final MetadataReplyDecoder reply =
                 reader.metadataReply(frame.buffer(), frame.headerIndex(), frame.headerLength());

@@ -15,17 +15,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client knows of its cluster. Immutable; published by the client's thread, read by any.
+ * An immutable snapshot of the cluster metadata, published by the client thread.
  *
- * <p>Knowledge of a partition never goes back: of two records of one topic id the one with the higher (leader epoch,
- * partition epoch) stays, and a topic id that was replaced by another under the same name does not come back.
+ * <p>Metadata never regresses: the partition state with the higher (leader epoch, partition epoch) wins, and a topic id
+ * that has been replaced is not accepted again.
  */
 final class MetadataSnapshot {
-    /** A view of nothing. */
     static final MetadataSnapshot EMPTY =
             new MetadataSnapshot(new ClusterDescription("", -1, -1, List.of()), Map.of(), Map.of());
 
-    /** Replaced ids remembered per name; more re-creations than this within the life of a client are forgotten. */
+    /** The maximum number of replaced ids remembered per topic name. */
     private static final int FORMER_IDS_MAX = 16;
 
     private final ClusterDescription cluster;
@@ -43,41 +42,21 @@ final class MetadataSnapshot {
                 .toList();
     }
 
-    /**
-     * The cluster as last heard.
-     *
-     * @return brokers and controller
-     */
     ClusterDescription cluster() {
         return cluster;
     }
 
-    /**
-     * Addresses of the brokers that are live as last heard.
-     *
-     * @return maybe empty
-     */
     List<HostPort> addresses() {
         return addresses;
     }
 
-    /**
-     * A topic.
-     *
-     * @param name of it
-     * @return null if it is not known
-     */
+    /** Returns the topic, or null if it is unknown. */
     @Nullable
     TopicDescription topic(String name) {
         return topics.get(name);
     }
 
-    /**
-     * Address of a broker.
-     *
-     * @param broker id, −1 for none
-     * @return null if it is not live as last heard
-     */
+    /** Returns a broker's address, or null if the id is -1 or the broker is not live. */
     @Nullable
     HostPort address(int broker) {
         for (int i = 0; i < addresses.size(); i++) {
@@ -88,14 +67,7 @@ final class MetadataSnapshot {
         return null;
     }
 
-    /**
-     * The lane of a broker that has a partition.
-     *
-     * @param broker id
-     * @param topicId of the partition's topic
-     * @param partition its number
-     * @return 0 also for a broker that is not known
-     */
+    /** Returns the partition's lane on a broker; 0 if the broker is unknown. */
     int lane(int broker, UUID topicId, int partition) {
         for (BrokerDescription known : cluster.brokers()) {
             if (known.id() == broker) {
@@ -106,17 +78,11 @@ final class MetadataSnapshot {
         return 0;
     }
 
-    /**
-     * This view with news in it.
-     *
-     * @param newCluster brokers and controller as just heard; an older controller epoch does not replace a newer one
-     * @param news topics as just heard
-     * @return a new view
-     */
-    MetadataSnapshot with(ClusterDescription newCluster, Collection<TopicDescription> news) {
+    /** Returns a snapshot with the updates merged in. An older controller epoch does not replace a newer one. */
+    MetadataSnapshot with(ClusterDescription newCluster, Collection<TopicDescription> updates) {
         final Map<String, TopicDescription> merged = new HashMap<>(topics);
         final Map<String, Set<UUID>> former = new HashMap<>(formerIds);
-        for (TopicDescription topic : news) {
+        for (TopicDescription topic : updates) {
             final TopicDescription known = merged.get(topic.name());
             if (known == null || known.topicId().equals(topic.topicId())) {
                 merged.put(topic.name(), known == null ? topic : newer(known, topic));

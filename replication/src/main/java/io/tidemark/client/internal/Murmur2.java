@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import org.agrona.DirectBuffer;
 
 /**
- * The 32-bit murmur2 hash with the seed by which Kafka's producer spreads keys, so that a key lands on the same
- * partition number here and there. Source: Austin Appleby's MurmurHash2; compared with Kafka's own in a test.
+ * Austin Appleby's 32-bit MurmurHash2 with Kafka's seed, so that a key maps to the same partition as in Kafka. A test
+ * compares it with Kafka's implementation.
  */
 final class Murmur2 {
     private static final int SEED = 0x9747b28c;

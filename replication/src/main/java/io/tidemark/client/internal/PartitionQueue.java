@@ -9,16 +9,14 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one producer for one partition: those that application threads collect, and the window of batches that
- * are under way.
+ * One producer's batches for one partition: those being filled or queued, and the window of batches in flight.
  *
- * <p><b>Threading:</b> appending is for any thread, under a lock; the window belongs to the
- * client's thread. A lock, because a record must be in its batch, and the batch's place in the order fixed, when a
- * send returns: a command per record to the client's thread would cost far more than the few dozen nanoseconds that
- * it is held. Nothing is called out of it.
+ * <p>Any thread may append, under a lock; the client thread owns the window. A record's order must be fixed when its
+ * send returns, and a command per record would cost far more than the few dozen nanoseconds for which the lock is held.
+ * No callback runs under the lock.
  */
 final class PartitionQueue {
-    /** Batches of one partition under way at once; brokers remember as many of a producer. */
+    /** The maximum batches in flight per partition. Brokers track the same number per producer. */
     static final int WINDOW_MAX = 5;
 
     private final String topic;
@@ -32,7 +30,7 @@ final class PartitionQueue {
     private long appendedCount;
     private boolean closed;
 
-    /** Whether there is an open or ready batch. Written under the lock, so that the sender can look without it. */
+    /** Whether there is an open or ready batch. Written under the lock; the sender reads it without locking. */
     private volatile boolean hasBatches;
 
     private volatile boolean windowFull;
@@ -41,21 +39,13 @@ final class PartitionQueue {
     /** Set while the queue is in, or on its way to, the sender's list. */
     private final AtomicBoolean listed = new AtomicBoolean();
 
-    // The client's thread only, but for completedCount, which it publishes.
+    // Client thread only, except that other threads read completedCount.
     private final ArrayDeque<ProducerBatch> window = new ArrayDeque<>(WINDOW_MAX);
     private final LeaderRoute route = LeaderRoute.forWrites();
     private long sequenceTerm = -1;
     private int nextSequence;
     private volatile long completedCount;
 
-    /**
-     * An empty queue.
-     *
-     * @param topic name
-     * @param partition from 0
-     * @param pool memory of the producer
-     * @param deliveryTimeoutNs time from a record until it fails
-     */
     PartitionQueue(String topic, int partition, BatchPool pool, long deliveryTimeoutNs) {
         this.topic = topic;
         this.partition = partition;
@@ -63,26 +53,16 @@ final class PartitionQueue {
         this.deliveryTimeoutNs = deliveryTimeoutNs;
     }
 
-    /**
-     * Name of the topic.
-     *
-     * @return the name
-     */
     String topic() {
         return topic;
     }
 
-    /**
-     * Partition of the topic.
-     *
-     * @return from 0
-     */
     int partition() {
         return partition;
     }
 
     /**
-     * Locks the queue and finds room for one record. Any thread.
+     * Locks the queue and finds room for one record. Thread-safe.
      *
      * @param contentBytes size of key, value and headers; the record fits into an empty batch
      * @param clock read only when a batch is begun
@@ -148,16 +128,15 @@ final class PartitionQueue {
         }
     }
 
-    /** Whether the sender takes no batch until it has completed one, so that waking it is useless. Any thread. */
+    /** Whether the sender takes no batch until it has completed one, so that waking it is useless. Thread-safe. */
     boolean isWindowFull() {
         return windowFull;
     }
 
     /**
-     * Takes the next batch to be sent, for the window.
+     * Removes the next batch to send, or returns null if none is due.
      *
-     * @param createdUntilNs a batch that is not full is taken if its first record came at or before this moment
-     * @return null if none is due
+     * @param createdUntilNs a partial batch is due if it was created at or before this time
      */
     @Nullable
     ProducerBatch take(long createdUntilNs) {
@@ -173,13 +152,7 @@ final class PartitionQueue {
         }
     }
 
-    /**
-     * Takes the next batch, for the window, if its time is over.
-     *
-     * @param nowNs now
-     * @param all whether the time does not matter, since nothing can be sent any more
-     * @return null if there is none
-     */
+    /** Removes the next batch if it has expired or {@code all} is set; otherwise returns null. */
     @Nullable
     ProducerBatch takeExpired(long nowNs, boolean all) {
         lock.lock();
@@ -202,7 +175,7 @@ final class PartitionQueue {
         return first;
     }
 
-    /** Refuses further records. */
+    /** Rejects further records. */
     void close() {
         lock.lock();
         try {
@@ -212,11 +185,7 @@ final class PartitionQueue {
         }
     }
 
-    /**
-     * Records appended so far. Any thread.
-     *
-     * @return count
-     */
+    /** Returns the number of records appended. Thread-safe. */
     long appendedCount() {
         lock.lock();
         try {
@@ -226,17 +195,13 @@ final class PartitionQueue {
         }
     }
 
-    /**
-     * Records completed so far. Any thread.
-     *
-     * @return count
-     */
+    /** Returns the number of records completed. Thread-safe. */
     long completedCount() {
         return completedCount;
     }
 
     /**
-     * Claims the right to put the queue into the sender's list. Any thread.
+     * Claims the right to put the queue into the sender's list. Thread-safe.
      *
      * @return true for one caller until {@link #unlist}
      */
@@ -244,17 +209,13 @@ final class PartitionQueue {
         return !listed.get() && listed.compareAndSet(false, true);
     }
 
-    /**
-     * Leaves the sender's list if there is nothing to do.
-     *
-     * @return false if the queue must stay
-     */
+    /** Leaves the sender's list if idle. Returns false if the queue must stay listed. */
     boolean unlist() {
         if (!window.isEmpty() || hasBatches) {
             return false;
         }
         listed.set(false);
-        // A record that came before the flag was cleared found it set and told nobody.
+        // An append just before the flag was cleared did not notify the sender.
         return !hasBatches || !listed.compareAndSet(false, true);
     }
 
@@ -269,10 +230,7 @@ final class PartitionQueue {
     }
 
     /**
-     * When the batch that is being filled was begun.
-     *
-     * @param otherwise returned if there is none, or a full one waits before it
-     * @return by the client's clock
+     * Returns the creation time of the open batch, or {@code otherwise} if there is none or a full batch precedes it.
      */
     long openSinceNs(long otherwise) {
         lock.lock();
@@ -284,30 +242,19 @@ final class PartitionQueue {
         }
     }
 
-    /**
-     * The batches under way, in the order of sending. The client's thread only.
-     *
-     * @return at most {@link #WINDOW_MAX}
-     */
+    /** Returns the batches in flight, in send order. Client thread only. */
     ArrayDeque<ProducerBatch> window() {
         return window;
     }
 
-    /**
-     * Where the partition's leader is. The client's thread only.
-     *
-     * @return a cache
-     */
+    /** Client thread only. */
     LeaderRoute route() {
         return route;
     }
 
     /**
-     * Takes sequence numbers for a batch. The client's thread only.
-     *
-     * @param term of the producer's identity; in a new one the numbers start at 0, also in queues that were idle
-     * @param recordCount numbers to take
-     * @return the first of them; after 2147483647 comes 0
+     * Reserves sequence numbers and returns the first. They wrap to 0 after {@code Integer.MAX_VALUE}, and restart at 0
+     * in each term of the producer identity, even for idle queues. Client thread only.
      */
     int takeSequences(long term, int recordCount) {
         if (term != sequenceTerm) {
@@ -319,11 +266,7 @@ final class PartitionQueue {
         return first;
     }
 
-    /**
-     * Counts records as completed. The client's thread only.
-     *
-     * @param count of them
-     */
+    /** Client thread only. */
     void completed(int count) {
         final long before = completedCount;
         completedCount = before + count;

@@ -15,19 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One batch of records on its way to a partition, and who waits for them. Used again and again.
- *
- * <p><b>Threading:</b> filled under the lock of its {@link PartitionQueue}; from the moment that it is taken from
- * there it belongs to the client's thread.
+ * A reusable record batch with its callbacks. It is filled under the lock of its {@link PartitionQueue}, and owned by
+ * the client thread once dequeued.
  */
 final class ProducerBatch {
-    /** Where a batch stands after it was taken from its queue. */
+    /** The state of a dequeued batch. */
     enum State {
-        /** It must be sent, for the first time or again. */
+        /** Waiting for its first attempt or a retry. */
         TO_SEND,
-        /** It was sent and no reply has come. */
+        /** Waiting for a reply. */
         IN_FLIGHT,
-        /** Its outcome is settled. */
+        /** Succeeded or failed. */
         DONE
     }
 
@@ -55,28 +53,17 @@ final class ProducerBatch {
     private long baseOffset;
     private @Nullable TidemarkException failure;
 
-    /**
-     * An empty batch.
-     *
-     * @param capacityBytes largest size of it
-     * @param codec whose compression it takes, and which the client's thread alone uses
-     */
+    /** Creates an empty batch that shares the compressor of {@code codec}, which only the client thread uses. */
     ProducerBatch(int capacityBytes, BatchBuilder codec) {
         memory = ByteBuffer.allocateDirect(capacityBytes);
         builder = new BatchBuilder(memory).compressionOf(codec);
     }
 
-    /** Gives the memory back to the system; the batch must not be touched any more. */
+    /** Frees the memory. The batch must not be used afterwards. */
     void free() {
         BufferUtil.free(memory);
     }
 
-    /**
-     * Begins to be filled.
-     *
-     * @param nowNs now
-     * @param deadline when its records fail
-     */
     void begin(long nowNs, long deadline) {
         builder.reset();
         callbackCount = 0;
@@ -120,105 +107,53 @@ final class ProducerBatch {
         return true;
     }
 
-    /**
-     * Number of records.
-     *
-     * @return 0 or more
-     */
     int recordCount() {
         return builder.recordCount();
     }
 
-    /**
-     * When its first record came.
-     *
-     * @return by the client's clock
-     */
     long createdNs() {
         return createdNs;
     }
 
-    /**
-     * When its records fail.
-     *
-     * @return by the client's clock
-     */
     long deadlineNs() {
         return deadlineNs;
     }
 
-    /**
-     * Where it stands.
-     *
-     * @return the state
-     */
     State state() {
         return state;
     }
 
     /**
-     * Whether it may be stored though no reply said so, or may still come to be. That stays so until it is settled:
-     * what was written to a connection may arrive late, and who led before may lead again with all that it has. No
-     * broker can say that neither will happen.
-     *
-     * @return true after a send whose outcome is open
+     * Returns whether an unacknowledged attempt may have stored the batch, or still may. No later error clears this: a
+     * request can arrive late, and a former leader can be re-elected with its log intact.
      */
     boolean maybeStored() {
         return maybeStored;
     }
 
-    /**
-     * Whether it was ever sent.
-     *
-     * @return false if the broker cannot know of it
-     */
     boolean wasSent() {
         return sent;
     }
 
-    /**
-     * When it may be sent (again).
-     *
-     * @return by the client's clock
-     */
     long retryAtNs() {
         return retryAtNs;
     }
 
-    /**
-     * What the broker said last.
-     *
-     * @return NONE if it was never answered
-     */
+    /** Returns the last error code; NONE before the first reply. */
     ErrorCode lastCode() {
         return lastCode;
     }
 
-    /**
-     * Why it was not stored so far, for messages.
-     *
-     * @return maybe empty
-     */
     String lastFailure() {
         return lastFailure;
     }
 
-    /**
-     * Sequence number of the first record.
-     *
-     * @return −1 before {@link #stamp}
-     */
+    /** Returns the sequence number of the first record; -1 before {@link #stamp}. */
     int baseSequence() {
         return baseSequence;
     }
 
-    /**
-     * Gives it its place in the order of a producer.
-     *
-     * @param producerId id, −1 for none
-     * @param producerEpoch epoch, −1 for none
-     * @param sequence of the first record, −1 for none
-     */
+    /** Sets the producer id, epoch and base sequence, which are -1 without idempotence. */
     void stamp(long producerId, short producerEpoch, int sequence) {
         baseSequence = sequence;
         if (built) {
@@ -229,53 +164,28 @@ final class ProducerBatch {
         }
     }
 
-    /**
-     * The bytes, from index 0.
-     *
-     * @return borrowed
-     */
+    /** Returns the encoded batch, from index 0, without copying it. */
     DirectBuffer buffer() {
         return builder.buffer();
     }
 
-    /**
-     * Size of the bytes.
-     *
-     * @return bytes
-     */
     int length() {
         return builder.length();
     }
 
-    /**
-     * Notes that it is on its way.
-     *
-     * @return number of the attempt, by which its reply is known
-     */
+    /** Marks the batch as in flight and returns the attempt number that identifies its reply. */
     long markSent() {
         state = State.IN_FLIGHT;
         sent = true;
         return ++attempt;
     }
 
-    /**
-     * Whether a reply belongs to the attempt that is under way.
-     *
-     * @param number of the attempt that was answered
-     * @return false if the batch was settled, or used again, meanwhile
-     */
+    /** Returns whether this attempt is still in flight; false if the batch was completed or reused. */
     boolean isAwaiting(long number) {
         return state == State.IN_FLIGHT && attempt == number;
     }
 
-    /**
-     * Wants to be sent again.
-     *
-     * @param code what the broker said
-     * @param why for messages
-     * @param stored whether this attempt may have stored it
-     * @param atNs not before
-     */
+    /** Schedules a retry. {@code stored} is whether the failed attempt may have stored the batch. */
     void retry(ErrorCode code, String why, boolean stored, long atNs) {
         state = State.TO_SEND;
         lastCode = code;
@@ -284,33 +194,18 @@ final class ProducerBatch {
         retryAtNs = atNs;
     }
 
-    /**
-     * Settles it: stored.
-     *
-     * @param offset of the first record, −1 if not known
-     */
+    /** Marks the batch as stored at a base offset, which is -1 if unknown. */
     void succeed(long offset) {
         state = State.DONE;
         baseOffset = offset;
     }
 
-    /**
-     * Settles it: failed.
-     *
-     * @param why what its senders hear
-     */
     void fail(TidemarkException why) {
         state = State.DONE;
         failure = why;
     }
 
-    /**
-     * Tells everybody who waits for its records. Called with no lock held.
-     *
-     * @param topic name
-     * @param partition from 0
-     * @param agent whose thread this is
-     */
+    /** Invokes the callbacks. No lock may be held. */
     void complete(String topic, int partition, ClientAgent agent) {
         // A late reply must not match the batch after it is reused.
         attempt++;

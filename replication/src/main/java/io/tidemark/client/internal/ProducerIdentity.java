@@ -3,28 +3,22 @@ package io.tidemark.client.internal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Id and epoch of one idempotent producer. Owned by the client's thread.
+ * The id and epoch of an idempotent producer. Client thread only.
  *
- * <table>
- * <caption>Transitions</caption>
- * <tr><th>from</th><th>event</th><th>to</th></tr>
- * <tr><td>ASKING</td><td>id and epoch granted</td><td>READY, and all sequences start at 0</td></tr>
- * <tr><td>READY</td><td>a sequence is missing, or may be</td><td>DRAINING</td></tr>
- * <tr><td>DRAINING</td><td>no batch is left that may be stored unknown to us</td><td>ASKING</td></tr>
- * </table>
+ * <p>The state moves from REQUESTING to READY when an identity is granted, to DRAINING when there may be a sequence
+ * gap, and back to REQUESTING once no batch has an unknown outcome.
  *
- * While DRAINING no new batch is stamped, and only batches that may be stored already are sent again, under the epoch
- * that they had. A batch that gets a new sequence while an earlier copy of it may be in the log would be stored
- * twice.
+ * <p>While DRAINING, no new batch is stamped, and only batches that may already be stored are retried, with their
+ * original epoch. Giving such a batch a new sequence could store it twice.
  */
 final class ProducerIdentity {
-    /** Names that stand for "no producer". */
+    /** The id and epoch of a producer that has none. */
     static final InitProducerIdCall.Granted NOBODY = new InitProducerIdCall.Granted(-1, (short) -1);
 
     private static final long CALL_NS = 10_000_000_000L;
 
     private enum State {
-        ASKING,
+        REQUESTING,
         READY,
         DRAINING
     }
@@ -36,66 +30,35 @@ final class ProducerIdentity {
     private @Nullable InitProducerIdCall call;
     private long term;
 
-    /**
-     * An identity that was not granted yet.
-     *
-     * @param idempotent false for a producer that needs none
-     */
     ProducerIdentity(boolean idempotent) {
         this.idempotent = idempotent;
-        this.state = idempotent ? State.ASKING : State.READY;
+        this.state = idempotent ? State.REQUESTING : State.READY;
     }
 
-    /**
-     * Whether sequences are kept.
-     *
-     * @return false for a producer that needs no identity
-     */
     boolean isIdempotent() {
         return idempotent;
     }
 
-    /**
-     * Whether new batches may be stamped and sent.
-     *
-     * @return false while asking or draining
-     */
+    /** Returns whether new batches may be stamped and sent. */
     boolean isReady() {
         return state == State.READY;
     }
 
-    /**
-     * Whether the epoch is to be raised as soon as nothing is ambiguous any more.
-     *
-     * @return true until that
-     */
     boolean isDraining() {
         return state == State.DRAINING;
     }
 
-    /**
-     * Id and epoch in use.
-     *
-     * @return {@link #NOBODY} if not idempotent
-     */
+    /** Returns the current id and epoch; {@link #NOBODY} without idempotence. */
     InitProducerIdCall.Granted granted() {
         return granted;
     }
 
-    /**
-     * Number of the identity in use, in which sequences start at 0.
-     *
-     * @return grows with every identity granted
-     */
+    /** Returns a number that increases with each granted identity. */
     long term() {
         return term;
     }
 
-    /**
-     * Wants a new epoch.
-     *
-     * @param newId whether even the id is of no use any more
-     */
+    /** Starts draining for a new epoch or, if {@code newId} is set, a new id. */
     void raiseEpoch(boolean newId) {
         if (!idempotent) {
             return;
@@ -108,20 +71,14 @@ final class ProducerIdentity {
         }
     }
 
-    /** Nothing is ambiguous any more: the next {@link #tick} asks. */
+    /** Signals that no batch has an unknown outcome, so the next {@link #tick} sends the request. */
     void drained() {
-        state = State.ASKING;
+        state = State.REQUESTING;
     }
 
-    /**
-     * Asks, and takes the answer.
-     *
-     * @param calls to ask by
-     * @param nowNs now
-     * @return true if an identity was granted just now: all sequences start at 0
-     */
+    /** Requests an identity if needed. Returns true when one is granted; all sequences then restart at 0. */
     boolean tick(Calls calls, long nowNs) {
-        if (state != State.ASKING) {
+        if (state != State.REQUESTING) {
             return false;
         }
         final InitProducerIdCall running = call;

@@ -12,18 +12,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Where the replicas of topics go if only some brokers are to hold them. Stateless. */
+/** Plans the reassignment of topics to a set of brokers. Deterministic. */
 final class ReassignmentPlan {
     private ReassignmentPlan() {}
 
     /**
-     * Plans the moves. The same input gives the same plan.
+     * Returns a move for each partition that has a replica outside the target brokers.
      *
-     * @param topics the topics as they are
-     * @param live the live brokers
-     * @param wanted ids of those that are to hold the replicas
-     * @return a move for each partition that is not on the wanted brokers alone
-     * @throws IllegalArgumentException if a wanted broker is not live, or there are fewer than a topic has replicas
+     * @throws IllegalArgumentException if a target broker is not live, or there are too few
      */
     static List<PartitionMove> moves(
             List<TopicDescription> topics, Collection<BrokerDescription> live, List<Integer> wanted) {
@@ -33,7 +29,7 @@ final class ReassignmentPlan {
                     live.stream().filter(broker -> broker.id() == id).findFirst();
             brokers.add(registration(found.orElseThrow(() -> new IllegalArgumentException("unknown broker: broker=" + id
                     + ", liveBrokers="
-                    + live.stream().map(BrokerDescription::id).toList() + "; name brokers that run"))));
+                    + live.stream().map(BrokerDescription::id).toList() + "; specify live brokers"))));
         }
         final List<PartitionMove> moves = new ArrayList<>();
         for (TopicDescription topic : topics) {

@@ -2,19 +2,11 @@ package io.tidemark.client.internal;
 
 import io.tidemark.transport.Frame;
 
-/** Hears how one request ended: by exactly one of the two methods, on the client's thread. */
+/** Receives the outcome of a request. Exactly one method is called, on the client thread. */
 interface ReplyHandler {
-    /**
-     * The reply came.
-     *
-     * @param frame valid during this call only
-     */
+    /** Handles the reply. The frame is valid only during this call. */
     void onReply(Frame frame);
 
-    /**
-     * No reply will come; the broker may have acted on the request or not.
-     *
-     * @param why for messages
-     */
+    /** Called when no reply will arrive. The broker may still have processed the request. */
     void onLost(String why);
 }

@@ -21,12 +21,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of one producer and settles them. Owned by the client's thread; {@link #onNewBatch} and the flush
- * counter are for any thread.
+ * Sends and completes one producer's batches. Client thread only, except for {@link #onNewBatch} and the flush counter.
  *
- * <p>Per partition at most {@link PartitionQueue#WINDOW_MAX} batches are under way. They are completed in the order
- * of sending, and sent again in that order with the sequences that they had: a batch that overtook a lost one is
- * refused by the broker and simply comes again after it.
+ * <p>At most {@link PartitionQueue#WINDOW_MAX} batches per partition are in flight. They complete in send order and are
+ * retried in that order with their original sequences. The broker rejects a batch that overtakes a lost one, and it is
+ * retried after it.
  */
 final class Sender {
     private static final long RETRY_PAUSE_NS = 20_000_000L;
@@ -57,14 +56,6 @@ final class Sender {
     private long nextDueNs;
     private boolean lookedAtTimers;
 
-    /**
-     * A sender of nothing.
-     *
-     * @param config of the producer
-     * @param pool its memory
-     * @param context of the client
-     * @param onCompleted called after records were completed
-     */
     Sender(ProducerConfig config, BatchPool pool, ClientAgent.Context context, Runnable onCompleted) {
         this.config = config;
         this.pool = pool;
@@ -78,11 +69,7 @@ final class Sender {
         this.onCompleted = onCompleted;
     }
 
-    /**
-     * Reports that a queue has a new batch. Any thread.
-     *
-     * @param queue of this producer
-     */
+    /** Reports that a queue has a new batch. Thread-safe. */
     void onNewBatch(PartitionQueue queue) {
         if (queue.list()) {
             PartitionQueue top;
@@ -101,21 +88,12 @@ final class Sender {
         return active.isEmpty() && newlyListed.get() == null;
     }
 
-    /**
-     * Number of threads that wait for everything to be sent, while lingering is off. Any thread.
-     *
-     * @return the counter
-     */
+    /** Counts the flushing threads; linger is disabled while there are any. Thread-safe. */
     AtomicInteger flushers() {
         return flushers;
     }
 
-    /**
-     * Does what is due.
-     *
-     * @param now in nanoseconds
-     * @return count of batches sent or settled
-     */
+    /** Sends and completes the batches that are due, and returns their number. */
     int tick(long now) {
         nowNs = now;
         PartitionQueue listed = newlyListed.get() == null ? null : newlyListed.getAndSet(null);
@@ -154,12 +132,7 @@ final class Sender {
         return work;
     }
 
-    /**
-     * How long the client may sleep for all that this sender knows.
-     *
-     * @param now in nanoseconds
-     * @return nanoseconds
-     */
+    /** Returns how long the client thread may park before this sender has work. */
     long idleNs(long now) {
         return active.isEmpty() ? Deadlines.FOREVER_NS : Math.min(TIMER_NS, Deadlines.left(now, nextDueNs));
     }
@@ -234,7 +207,7 @@ final class Sender {
             throw new IllegalStateException("leader known without topic: topic=" + queue.topic());
         }
         final long correlationId = link.nextCorrelationId();
-        // Less than we wait, so that the broker's "not in time" comes before we give the connection up.
+        // Shorter than the client's timeout, so that the broker's timeout reply arrives before the client disconnects.
         final long leftNs = Math.min(requestTimeoutNs / 4 * 3, Deadlines.left(nowNs, batch.deadlineNs()));
         writer.produceRequest()
                 .correlationId(correlationId)
@@ -263,7 +236,7 @@ final class Sender {
         ProducerBatch expired;
         final boolean isGone = metadata.isGone(queue.topic());
         if (isGone) {
-            // Somebody may have created it anew.
+            // The topic may have been recreated.
             metadata.refresh();
         }
         do {
@@ -295,11 +268,11 @@ final class Sender {
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
                 + links.cluster().warning();
         if (!open && metadata.isGone(queue.topic())) {
-            batch.fail(new UnknownTopicException("not stored, the topic is not there any more: " + where));
+            batch.fail(new UnknownTopicException("not stored, the topic no longer exists: " + where));
         } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
             batch.fail(new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where));
         } else if (open) {
-            final String why = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no answer in time";
+            final String why = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no reply in time";
             batch.fail(new DeliveryTimeoutException("outcome unknown, " + why + ": " + where));
         } else {
             batch.fail(
@@ -355,12 +328,7 @@ final class Sender {
         return true;
     }
 
-    /**
-     * Fails everything that is not settled, and refuses more.
-     *
-     * @param queues all of the producer
-     * @param failure why
-     */
+    /** Fails all incomplete batches and rejects further records. */
     void failAll(Iterable<PartitionQueue> queues, TidemarkException failure) {
         for (PartitionQueue queue : queues) {
             queue.close();
@@ -386,7 +354,7 @@ final class Sender {
                 reader.produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         final long baseOffset = reply.baseOffset();
-        // The text can be read once only: the decoder goes on behind it.
+        // The message can be read only once, because reading advances the decoder.
         final String text = reply.message();
         switch (ReplyKind.of(code)) {
             case STORED -> batch.succeed(baseOffset);
@@ -394,7 +362,7 @@ final class Sender {
             case RETRY_MAYBE_STORED -> retry(batch, code, text, true);
             case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
             case REFUSED -> {
-                final String message = "refused by the broker: topic=" + queue.topic() + ", partition="
+                final String message = "rejected by the broker: topic=" + queue.topic() + ", partition="
                         + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
                 batch.fail(
                         batch.maybeStored()
@@ -428,7 +396,7 @@ final class Sender {
     private void onSequenceRejected(PartitionQueue queue, ProducerBatch batch, ErrorCode code, String text) {
         if (isFirstUnsettled(queue, batch) || identity.isDraining()) {
             if (batch.maybeStored()) {
-                batch.fail(new DeliveryTimeoutException("outcome unknown, the broker cannot tell: topic="
+                batch.fail(new DeliveryTimeoutException("outcome unknown, the broker cannot detect a duplicate: topic="
                         + queue.topic() + ", partition=" + queue.partition() + ", records=" + batch.recordCount()
                         + ", code=" + code));
             }
@@ -479,7 +447,7 @@ final class Sender {
         }
     }
 
-    /** What a code means for the batch that it answers. */
+    /** Classifies an error code by its effect on the batch. */
     private enum ReplyKind {
         STORED,
         RETRY_NOT_STORED,

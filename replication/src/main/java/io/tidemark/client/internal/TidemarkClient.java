@@ -17,7 +17,7 @@ import java.util.Set;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
-/** A client: its agent on a thread of its own. Any thread. */
+/** Implements {@link Client} with an agent on a dedicated thread. Thread-safe. */
 public final class TidemarkClient implements Client {
     private static final ClientAgent.Clocks SYSTEM_CLOCKS =
             new ClientAgent.Clocks(SystemNanoClock.INSTANCE, SystemEpochClock.INSTANCE);
@@ -40,14 +40,9 @@ public final class TidemarkClient implements Client {
     }
 
     /**
-     * Starts a client and waits until a broker has told about the cluster.
+     * Starts a client and waits for the first metadata.
      *
-     * @param brokers to connect to
-     * @param config times
-     * @param transports opens the network
-     * @param clocks time
-     * @return the client
-     * @throws BrokersUnreachableException if none did in time
+     * @throws BrokersUnreachableException if no broker replies in time
      */
     static TidemarkClient connect(
             BrokerAddresses brokers, ClientConfig config, TransportFactory transports, ClientAgent.Clocks clocks) {
@@ -94,7 +89,7 @@ public final class TidemarkClient implements Client {
                 throw e;
             }
             final String failures = agent.inspect(() -> context.links().failures());
-            throw new BrokersUnreachableException("no broker answered: addresses=" + addresses + ", connectTimeoutMs="
+            throw new BrokersUnreachableException("no broker replied: addresses=" + addresses + ", connectTimeoutMs="
                     + config.connectTimeout().toMillis() + ", failures=[" + failures
                     + "]; check that brokers are running there"
                     + agent.cluster().warning());
@@ -123,7 +118,7 @@ public final class TidemarkClient implements Client {
     @Override
     public void close() {
         if (agent.isOwnThread()) {
-            throw new IllegalStateException("the client was closed from a callback: it would wait for itself");
+            throw new IllegalStateException("the client was closed from a callback: it would deadlock");
         }
         thread.stop();
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/** The queues of one producer for one topic, and the choice between them. Any thread. */
+/** One producer's partition queues for a topic, and the partitioner that selects among them. Thread-safe. */
 final class TopicQueues {
     private record Choice(MetadataSnapshot view, int partitionCount, List<Integer> withLeader) {}
 
@@ -19,13 +19,6 @@ final class TopicQueues {
     private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
     private volatile @Nullable Choice choice;
 
-    /**
-     * Queues of a topic, none yet.
-     *
-     * @param topic name
-     * @param pool memory of the producer
-     * @param deliveryTimeoutNs time from a record until it fails
-     */
     TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs) {
         this.topic = topic;
         this.pool = pool;
@@ -59,11 +52,8 @@ final class TopicQueues {
     }
 
     /**
-     * A given partition.
+     * Returns the queue of a given partition.
      *
-     * @param view what is known
-     * @param partition as the caller gave it
-     * @return its queue
      * @throws IllegalArgumentException if the topic has no such partition
      */
     PartitionQueue explicit(MetadataSnapshot view, int partition) {
@@ -107,7 +97,7 @@ final class TopicQueues {
         return grow(partition + 1);
     }
 
-    /** A lock, since two threads must not make two queues of one partition; taken once per partition. */
+    /** Synchronized so that each partition gets exactly one queue. Runs once per partition. */
     private synchronized PartitionQueue grow(int count) {
         final AtomicReferenceArray<PartitionQueue> known = queues;
         if (count > known.length()) {
@@ -120,11 +110,6 @@ final class TopicQueues {
         return queues.get(count - 1);
     }
 
-    /**
-     * Adds the queues there are to a collection.
-     *
-     * @param all to add to
-     */
     void addTo(Collection<PartitionQueue> all) {
         final AtomicReferenceArray<PartitionQueue> known = queues;
         for (int i = 0; i < known.length(); i++) {

@@ -7,8 +7,8 @@ import io.tidemark.wire.ErrorCode;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Somebody who waits until a topic is known. A topic that was just created takes a moment to be known to every
- * broker, so "unknown" is believed only after a while. Owned by the client's thread; the result is for any thread.
+ * A wait for a topic's metadata. A new topic takes time to reach every broker, so "unknown topic" is retried for a
+ * while. Client thread only, except for the result.
  */
 final class TopicWait {
     private static final long PATIENCE_NS = 2_000_000_000L;
@@ -18,36 +18,17 @@ final class TopicWait {
     private final long deadlineNs;
     private final CompletableFuture<TopicDescription> result = new CompletableFuture<>();
 
-    /**
-     * A wait that begins.
-     *
-     * @param topic name
-     * @param nowNs now
-     * @param timeoutNs longest wait
-     */
     TopicWait(String topic, long nowNs, long timeoutNs) {
         this.topic = topic;
         this.sinceNs = nowNs;
         this.deadlineNs = Deadlines.after(nowNs, timeoutNs);
     }
 
-    /**
-     * What it ends with.
-     *
-     * @return the topic, or a failure
-     */
     CompletableFuture<TopicDescription> result() {
         return result;
     }
 
-    /**
-     * Looks.
-     *
-     * @param metadata of the client
-     * @param cluster of the client
-     * @param nowNs now
-     * @return true when it has ended
-     */
+    /** Checks the metadata and returns whether the wait is over. */
     boolean tick(Metadata metadata, ClusterBinding cluster, long nowNs) {
         final TopicDescription known = metadata.view().topic(topic);
         if (known != null) {
@@ -65,7 +46,7 @@ final class TopicWait {
         if (over) {
             result.completeExceptionally(new TidemarkException(
                     ErrorCode.REQUEST_TIMED_OUT,
-                    "no broker told about the topic in time: topic=" + topic + "; check that brokers are running"
+                    "timed out waiting for topic metadata: topic=" + topic + "; check that brokers are running"
                             + cluster.warning(),
                     null));
             return true;
