@@ -5,13 +5,12 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable configuration of a {@link Broker}. Create one with {@link #builder} or {@link #from}. The methods of
@@ -28,8 +27,69 @@ public record BrokerConfig(BrokerConfig.Values values) {
      *
      * @throws IllegalArgumentException listing every invalid or conflicting value
      */
-    public BrokerConfig(int brokerId, Path dataDirectory, String coordination, CoordinationSecurity coordinationSecurity, String host, String advertisedHost, int port, int lanes, String rack, Duration sessionTtl, Duration replicaLagMax, long replicaLagMaxRecords, OnCoordinationLoss onCoordinationLoss, int minIsr, boolean deleteTopicEnable, int segmentBytes, int indexIntervalBytes, int batchBytesMax, TimestampConfig timestamps, Duration retentionAge, long retentionBytes, long dataBytesMax, long reserveBytes, Duration scrubInterval, Duration flushInterval, int recoveryThreads, ThreadingMode threading, Duration startTimeout, Duration closeTimeout, ControllerConfig controller) {
-        this(new Values(builder().brokerId(brokerId).dataDirectory(dataDirectory).coordination(coordination).coordinationSecurity(coordinationSecurity).host(host).advertisedHost(advertisedHost).port(port).lanes(lanes).rack(rack).sessionTtl(sessionTtl).replicaLagMax(replicaLagMax).replicaLagMaxRecords(replicaLagMaxRecords).onCoordinationLoss(onCoordinationLoss).minIsr(minIsr).deleteTopicEnable(deleteTopicEnable).segmentBytes(segmentBytes).indexIntervalBytes(indexIntervalBytes).batchBytesMax(batchBytesMax).timestamps(defaults -> timestamps).retentionAge(retentionAge).retentionBytes(retentionBytes).dataBytesMax(dataBytesMax).reserveBytes(reserveBytes).scrubInterval(scrubInterval).flushInterval(flushInterval).recoveryThreads(recoveryThreads).threading(threading).startTimeout(startTimeout).closeTimeout(closeTimeout).controller(defaults -> controller).values));
+    public BrokerConfig(
+            int brokerId,
+            Path dataDirectory,
+            String coordination,
+            CoordinationSecurity coordinationSecurity,
+            String host,
+            String advertisedHost,
+            int port,
+            int lanes,
+            String rack,
+            Duration sessionTtl,
+            Duration replicaLagMax,
+            long replicaLagMaxRecords,
+            OnCoordinationLoss onCoordinationLoss,
+            int minIsr,
+            boolean deleteTopicEnable,
+            int segmentBytes,
+            int indexIntervalBytes,
+            int batchBytesMax,
+            TimestampConfig timestamps,
+            Duration retentionAge,
+            long retentionBytes,
+            long dataBytesMax,
+            long reserveBytes,
+            Duration scrubInterval,
+            Duration flushInterval,
+            int recoveryThreads,
+            ThreadingMode threading,
+            Duration startTimeout,
+            Duration closeTimeout,
+            ControllerConfig controller) {
+        this(new Values(builder()
+                .brokerId(brokerId)
+                .dataDirectory(dataDirectory)
+                .coordination(coordination)
+                .coordinationSecurity(coordinationSecurity)
+                .host(host)
+                .advertisedHost(advertisedHost)
+                .port(port)
+                .lanes(lanes)
+                .rack(rack)
+                .sessionTtl(sessionTtl)
+                .replicaLagMax(replicaLagMax)
+                .replicaLagMaxRecords(replicaLagMaxRecords)
+                .onCoordinationLoss(onCoordinationLoss)
+                .minIsr(minIsr)
+                .deleteTopicEnable(deleteTopicEnable)
+                .segmentBytes(segmentBytes)
+                .indexIntervalBytes(indexIntervalBytes)
+                .batchBytesMax(batchBytesMax)
+                .timestamps(defaults -> timestamps)
+                .retentionAge(retentionAge)
+                .retentionBytes(retentionBytes)
+                .dataBytesMax(dataBytesMax)
+                .reserveBytes(reserveBytes)
+                .scrubInterval(scrubInterval)
+                .flushInterval(flushInterval)
+                .recoveryThreads(recoveryThreads)
+                .threading(threading)
+                .startTimeout(startTimeout)
+                .closeTimeout(closeTimeout)
+                .controller(defaults -> controller)
+                .values));
     }
 
     /**
@@ -39,13 +99,17 @@ public record BrokerConfig(BrokerConfig.Values values) {
      */
     public BrokerConfig {
         ConfigProblems problems = new ConfigProblems();
-        for (BrokerSetting<?> setting : BrokerSetting.all()) { setting.check(values.byName, problems); }
+        for (BrokerSetting<?> setting : BrokerSetting.all()) {
+            setting.check(values.byName, problems);
+        }
         problems.checkRules(values.byName);
         problems.throwIfAny();
     }
 
     /** Returns a builder with default values. */
-    public static Builder builder() { return new Builder(); }
+    public static Builder builder() {
+        return new Builder();
+    }
 
     /**
      * Parses a configuration from properties.
@@ -55,283 +119,419 @@ public record BrokerConfig(BrokerConfig.Values values) {
      * @throws IllegalArgumentException listing the unknown keys and invalid values, or if the credentials file is
      *     unusable
      */
-    public static BrokerConfig from(Properties properties) { return BrokerProperties.parse(properties).build(); }
+    public static BrokerConfig from(Properties properties) {
+        return BrokerProperties.parse(properties).build();
+    }
 
     /** Returns the broker id. */
-    public int brokerId() { return BrokerSetting.BROKER_ID.get(values.byName); }
+    public int brokerId() {
+        return BrokerSetting.BROKER_ID.get(values.byName);
+    }
 
     /** Returns the directory that holds the logs. */
-    public Path dataDirectory() { return BrokerSetting.DATA_DIRECTORY.get(values.byName); }
+    public Path dataDirectory() {
+        return BrokerSetting.DATA_DIRECTORY.get(values.byName);
+    }
 
     /** Returns the URI of the coordination service. */
-    public String coordination() { return BrokerSetting.COORDINATION.get(values.byName); }
+    public String coordination() {
+        return BrokerSetting.COORDINATION.get(values.byName);
+    }
 
     /** Returns the credentials and TLS settings for the coordination service. */
-    public CoordinationSecurity coordinationSecurity() { return BrokerSetting.COORDINATION_SECURITY.get(values.byName); }
+    public CoordinationSecurity coordinationSecurity() {
+        return BrokerSetting.COORDINATION_SECURITY.get(values.byName);
+    }
 
     /** Returns the address to listen on. */
-    public String host() { return BrokerSetting.HOST.get(values.byName); }
+    public String host() {
+        return BrokerSetting.HOST.get(values.byName);
+    }
 
     /** Returns the address that clients and other brokers connect to. */
-    public String advertisedHost() { return BrokerSetting.ADVERTISED_HOST.get(values.byName); }
+    public String advertisedHost() {
+        return BrokerSetting.ADVERTISED_HOST.get(values.byName);
+    }
 
     /** Returns the port to listen on. */
-    public int port() { return BrokerSetting.PORT.get(values.byName); }
+    public int port() {
+        return BrokerSetting.PORT.get(values.byName);
+    }
 
     /** Returns the number of lanes. */
-    public int lanes() { return BrokerSetting.LANES.get(values.byName); }
+    public int lanes() {
+        return BrokerSetting.LANES.get(values.byName);
+    }
 
     /** Returns the broker's rack or failure zone. */
-    public String rack() { return BrokerSetting.RACK.get(values.byName); }
+    public String rack() {
+        return BrokerSetting.RACK.get(values.byName);
+    }
 
     /** Returns the session timeout after which an unresponsive broker's partitions fail over. */
-    public Duration sessionTtl() { return BrokerSetting.SESSION_TTL.get(values.byName); }
+    public Duration sessionTtl() {
+        return BrokerSetting.SESSION_TTL.get(values.byName);
+    }
 
     /** Returns how long a follower may lag before it is removed from the ISR. */
-    public Duration replicaLagMax() { return BrokerSetting.REPLICA_LAG_MAX.get(values.byName); }
+    public Duration replicaLagMax() {
+        return BrokerSetting.REPLICA_LAG_MAX.get(values.byName);
+    }
 
     /** Returns how many records a follower may lag before it is removed from the ISR. */
-    public long replicaLagMaxRecords() { return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName); }
+    public long replicaLagMaxRecords() {
+        return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName);
+    }
 
     /** Returns the behaviour of leaders while the coordination service is unreachable. */
-    public OnCoordinationLoss onCoordinationLoss() { return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName); }
+    public OnCoordinationLoss onCoordinationLoss() {
+        return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName);
+    }
 
     /** Returns the default min ISR of new topics. */
-    public int minIsr() { return BrokerSetting.MIN_ISR.get(values.byName); }
+    public int minIsr() {
+        return BrokerSetting.MIN_ISR.get(values.byName);
+    }
 
     /** Returns whether topics may be deleted. */
-    public boolean deleteTopicEnable() { return BrokerSetting.DELETE_TOPIC_ENABLE.get(values.byName); }
+    public boolean deleteTopicEnable() {
+        return BrokerSetting.DELETE_TOPIC_ENABLE.get(values.byName);
+    }
 
     /** Returns the size of a log segment. */
-    public int segmentBytes() { return BrokerSetting.SEGMENT_BYTES.get(values.byName); }
+    public int segmentBytes() {
+        return BrokerSetting.SEGMENT_BYTES.get(values.byName);
+    }
 
     /** Returns the number of log bytes between index entries. */
-    public int indexIntervalBytes() { return BrokerSetting.INDEX_INTERVAL_BYTES.get(values.byName); }
+    public int indexIntervalBytes() {
+        return BrokerSetting.INDEX_INTERVAL_BYTES.get(values.byName);
+    }
 
     /** Returns the maximum size of a record batch. */
-    public int batchBytesMax() { return BrokerSetting.BATCH_BYTES_MAX.get(values.byName); }
+    public int batchBytesMax() {
+        return BrokerSetting.BATCH_BYTES_MAX.get(values.byName);
+    }
 
     /** Returns the record timestamp settings. */
-    public TimestampConfig timestamps() { return BrokerSetting.TIMESTAMPS.get(values.byName); }
+    public TimestampConfig timestamps() {
+        return BrokerSetting.TIMESTAMPS.get(values.byName);
+    }
 
     /** Returns how long records are retained. */
-    public Duration retentionAge() { return BrokerSetting.RETENTION_AGE.get(values.byName); }
+    public Duration retentionAge() {
+        return BrokerSetting.RETENTION_AGE.get(values.byName);
+    }
 
     /** Returns the bytes per partition that size-based retention keeps at least. */
-    public long retentionBytes() { return BrokerSetting.RETENTION_BYTES.get(values.byName); }
+    public long retentionBytes() {
+        return BrokerSetting.RETENTION_BYTES.get(values.byName);
+    }
 
     /** Returns the total size of all logs above which the oldest segments are deleted. */
-    public long dataBytesMax() { return BrokerSetting.DATA_BYTES_MAX.get(values.byName); }
+    public long dataBytesMax() {
+        return BrokerSetting.DATA_BYTES_MAX.get(values.byName);
+    }
 
     /** Returns the free disk space to reserve. */
-    public long reserveBytes() { return BrokerSetting.RESERVE_BYTES.get(values.byName); }
+    public long reserveBytes() {
+        return BrokerSetting.RESERVE_BYTES.get(values.byName);
+    }
 
     /** Returns the period in which all closed segments are checked for corruption. */
-    public Duration scrubInterval() { return BrokerSetting.SCRUB_INTERVAL.get(values.byName); }
+    public Duration scrubInterval() {
+        return BrokerSetting.SCRUB_INTERVAL.get(values.byName);
+    }
 
     /** Returns the time after which appended records are fsynced. */
-    public Duration flushInterval() { return BrokerSetting.FLUSH_INTERVAL.get(values.byName); }
+    public Duration flushInterval() {
+        return BrokerSetting.FLUSH_INTERVAL.get(values.byName);
+    }
 
     /** Returns the number of logs recovered in parallel after an unclean shutdown. */
-    public int recoveryThreads() { return BrokerSetting.RECOVERY_THREADS.get(values.byName); }
+    public int recoveryThreads() {
+        return BrokerSetting.RECOVERY_THREADS.get(values.byName);
+    }
 
     /** Returns the threading mode. */
-    public ThreadingMode threading() { return BrokerSetting.THREADING.get(values.byName); }
+    public ThreadingMode threading() {
+        return BrokerSetting.THREADING.get(values.byName);
+    }
 
     /** Returns the startup timeout, which excludes log recovery. */
-    public Duration startTimeout() { return BrokerSetting.START_TIMEOUT.get(values.byName); }
+    public Duration startTimeout() {
+        return BrokerSetting.START_TIMEOUT.get(values.byName);
+    }
 
     /** Returns the timeout of each shutdown step. */
-    public Duration closeTimeout() { return BrokerSetting.CLOSE_TIMEOUT.get(values.byName); }
+    public Duration closeTimeout() {
+        return BrokerSetting.CLOSE_TIMEOUT.get(values.byName);
+    }
 
     /** Returns the controller settings. */
-    public ControllerConfig controller() { return BrokerSetting.CONTROLLER.get(values.byName); }
-
+    public ControllerConfig controller() {
+        return BrokerSetting.CONTROLLER.get(values.byName);
+    }
 
     @Override
-    public String toString() { return BrokerSetting.all().stream().map(setting -> setting.name() + "=" + setting.get(values.byName)).collect(Collectors.joining(", ", "BrokerConfig[", "]")); }
+    public String toString() {
+        return BrokerSetting.all().stream()
+                .map(setting -> setting.name() + "=" + setting.get(values.byName))
+                .collect(Collectors.joining(", ", "BrokerConfig[", "]"));
+    }
 
     /** The immutable values of all settings. Read them through the accessors of {@link BrokerConfig}. */
     public static final class Values {
         private final Map<String, Object> byName;
 
-        private Values(Map<String, Object> byName) { this.byName = new HashMap<>(byName); }
+        private Values(Map<String, Object> byName) {
+            this.byName = new HashMap<>(byName);
+        }
 
         @Override
-        public boolean equals(@Nullable Object other) { return other instanceof Values that && byName.equals(that.byName); }
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Values that && byName.equals(that.byName);
+        }
 
         @Override
-        public int hashCode() { return byName.hashCode(); }
+        public int hashCode() {
+            return byName.hashCode();
+        }
     }
 
     /** Builds a {@link BrokerConfig}. Not thread-safe. */
     public static final class Builder {
         private final Map<String, Object> values = new HashMap<>();
 
-        private Builder() { BrokerSetting.all().forEach(setting -> values.put(setting.name(), setting.defaultValue())); }
+        private Builder() {
+            BrokerSetting.all().forEach(setting -> values.put(setting.name(), setting.defaultValue()));
+        }
 
-        <T> Builder set(BrokerSetting<T> setting, T value) { values.put(setting.name(), value); return this; }
+        <T> Builder set(BrokerSetting<T> setting, T value) {
+            values.put(setting.name(), value);
+            return this;
+        }
 
         /** Sets the broker id. Required; 0 or more, and unique in the cluster. Key: {@code broker.id}. */
-        public Builder brokerId(int value) { return set(BrokerSetting.BROKER_ID, value); }
+        public Builder brokerId(int value) {
+            return set(BrokerSetting.BROKER_ID, value);
+        }
 
         /**
          * Sets the directory that holds the logs. Required. It is created if missing and must not be shared with
          * another broker. Key: {@code data.directory}.
          */
-        public Builder dataDirectory(Path value) { return set(BrokerSetting.DATA_DIRECTORY, value); }
+        public Builder dataDirectory(Path value) {
+            return set(BrokerSetting.DATA_DIRECTORY, value);
+        }
 
         /**
          * Sets the URI of the coordination service. Required; for example {@code zk://h1:2181,h2:2181/chroot} or {@code
          * local:}. Key: {@code coordination}.
          */
-        public Builder coordination(String value) { return set(BrokerSetting.COORDINATION, value); }
+        public Builder coordination(String value) {
+            return set(BrokerSetting.COORDINATION, value);
+        }
 
         /**
          * Sets the credentials and TLS settings for the coordination service. Default: neither. The keys are those of
          * {@link CoordinationSecurity#from} with the prefix {@code coordination.}, such as {@code
          * coordination.credentials.file}.
          */
-        public Builder coordinationSecurity(CoordinationSecurity value) { return set(BrokerSetting.COORDINATION_SECURITY, value); }
+        public Builder coordinationSecurity(CoordinationSecurity value) {
+            return set(BrokerSetting.COORDINATION_SECURITY, value);
+        }
 
         /** Sets the address to listen on. Default {@code 127.0.0.1}. Key: {@code host}. */
-        public Builder host(String value) { return set(BrokerSetting.HOST, value); }
+        public Builder host(String value) {
+            return set(BrokerSetting.HOST, value);
+        }
 
         /**
          * Sets the address that clients and other brokers connect to. Defaults to {@code host}; required if that is a
          * wildcard. Key: {@code advertised.host}.
          */
-        public Builder advertisedHost(String value) { return set(BrokerSetting.ADVERTISED_HOST, value); }
+        public Builder advertisedHost(String value) {
+            return set(BrokerSetting.ADVERTISED_HOST, value);
+        }
 
         /** Sets the port to listen on. 0 to 65535; the default, 0, selects a free port. Key: {@code port}. */
-        public Builder port(int value) { return set(BrokerSetting.PORT, value); }
+        public Builder port(int value) {
+            return set(BrokerSetting.PORT, value);
+        }
 
         /**
          * Sets the number of lanes. A lane is a thread with its own partitions and connections; all lanes share one
          * port. 1 to 64; the default is one per four processors, from 1 to 8. More lanes than processors only add
          * overhead. Key: {@code lanes}.
          */
-        public Builder lanes(int value) { return set(BrokerSetting.LANES, value); }
+        public Builder lanes(int value) {
+            return set(BrokerSetting.LANES, value);
+        }
 
         /**
          * Sets the broker's rack or failure zone. At most 255 characters; default empty, for none. Key: {@code rack}.
          */
-        public Builder rack(String value) { return set(BrokerSetting.RACK, value); }
+        public Builder rack(String value) {
+            return set(BrokerSetting.RACK, value);
+        }
 
         /**
          * Sets the session timeout after which an unresponsive broker's partitions fail over. 200 ms to 10 min; default
          * 6 s. The coordination service may raise or lower it. Key: {@code session.ttl.ms}.
          */
-        public Builder sessionTtl(Duration value) { return set(BrokerSetting.SESSION_TTL, value); }
+        public Builder sessionTtl(Duration value) {
+            return set(BrokerSetting.SESSION_TTL, value);
+        }
 
         /**
          * Sets how long a follower may lag before it is removed from the ISR. 1 s to 1 h, and at least {@code
          * sessionTtl}; default 10 s. Key: {@code replica.lag.max.ms}.
          */
-        public Builder replicaLagMax(Duration value) { return set(BrokerSetting.REPLICA_LAG_MAX, value); }
+        public Builder replicaLagMax(Duration value) {
+            return set(BrokerSetting.REPLICA_LAG_MAX, value);
+        }
 
         /**
          * Sets how many records a follower may lag before it is removed from the ISR. Applies only once the lag has not
          * decreased for a tenth of {@code replicaLagMax}. 1 or more; default {@link Long#MAX_VALUE}, for no limit. Key:
          * {@code replica.lag.max.records} (-1 for no limit).
          */
-        public Builder replicaLagMaxRecords(long value) { return set(BrokerSetting.REPLICA_LAG_MAX_RECORDS, value); }
+        public Builder replicaLagMaxRecords(long value) {
+            return set(BrokerSetting.REPLICA_LAG_MAX_RECORDS, value);
+        }
 
         /**
          * Sets the behaviour of leaders while the coordination service is unreachable. Default {@link
          * OnCoordinationLoss#STOP}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
          */
-        public Builder onCoordinationLoss(OnCoordinationLoss value) { return set(BrokerSetting.ON_COORDINATION_LOSS, value); }
+        public Builder onCoordinationLoss(OnCoordinationLoss value) {
+            return set(BrokerSetting.ON_COORDINATION_LOSS, value);
+        }
 
         /** Sets the default min ISR of new topics. 1 to 100; default 2. Key: {@code min.isr}. */
-        public Builder minIsr(int value) { return set(BrokerSetting.MIN_ISR, value); }
+        public Builder minIsr(int value) {
+            return set(BrokerSetting.MIN_ISR, value);
+        }
 
         /**
          * Sets whether topics may be deleted. Default true. The controller's value applies, also to requests under
          * {@code /admin/delete_topics}. Key: {@code delete.topic.enable}.
          */
-        public Builder deleteTopicEnable(boolean value) { return set(BrokerSetting.DELETE_TOPIC_ENABLE, value); }
+        public Builder deleteTopicEnable(boolean value) {
+            return set(BrokerSetting.DELETE_TOPIC_ENABLE, value);
+        }
 
         /** Sets the size of a log segment. 4 KiB to 2147418112 bytes; default 1 GiB. Key: {@code segment.bytes}. */
-        public Builder segmentBytes(int value) { return set(BrokerSetting.SEGMENT_BYTES, value); }
+        public Builder segmentBytes(int value) {
+            return set(BrokerSetting.SEGMENT_BYTES, value);
+        }
 
         /**
          * Sets the number of log bytes between index entries. 1 byte to 1 GiB; default 4096. Key: {@code
          * index.interval.bytes}.
          */
-        public Builder indexIntervalBytes(int value) { return set(BrokerSetting.INDEX_INTERVAL_BYTES, value); }
+        public Builder indexIntervalBytes(int value) {
+            return set(BrokerSetting.INDEX_INTERVAL_BYTES, value);
+        }
 
         /**
          * Sets the maximum size of a record batch. 1 KiB to 15 MiB, and at most {@code segmentBytes}; default 1 MiB.
          * Key: {@code batch.bytes.max}.
          */
-        public Builder batchBytesMax(int value) { return set(BrokerSetting.BATCH_BYTES_MAX, value); }
+        public Builder batchBytesMax(int value) {
+            return set(BrokerSetting.BATCH_BYTES_MAX, value);
+        }
 
         /**
          * Applies a function to the record timestamp settings. Keys: {@code timestamp.type} and {@code
          * timestamp.difference.max.ms} (-1 for no limit).
          */
-        public Builder timestamps(UnaryOperator<TimestampConfig> change) { return set(BrokerSetting.TIMESTAMPS, change.apply(BrokerSetting.TIMESTAMPS.get(values))); }
+        public Builder timestamps(UnaryOperator<TimestampConfig> change) {
+            return set(BrokerSetting.TIMESTAMPS, change.apply(BrokerSetting.TIMESTAMPS.get(values)));
+        }
 
         /**
          * Sets how long records are retained. 0 or more, or {@link LogConfig#FOREVER}; default 7 days. Key: {@code
          * retention.ms} (-1 for no limit).
          */
-        public Builder retentionAge(Duration value) { return set(BrokerSetting.RETENTION_AGE, value); }
+        public Builder retentionAge(Duration value) {
+            return set(BrokerSetting.RETENTION_AGE, value);
+        }
 
         /**
          * Sets the bytes per partition that size-based retention keeps at least. 0 or more; default {@link
          * LogConfig#UNLIMITED}. Key: {@code retention.bytes} (-1 for no limit).
          */
-        public Builder retentionBytes(long value) { return set(BrokerSetting.RETENTION_BYTES, value); }
+        public Builder retentionBytes(long value) {
+            return set(BrokerSetting.RETENTION_BYTES, value);
+        }
 
         /**
          * Sets the total size of all logs above which the oldest segments are deleted. 0 or more; default {@link
          * LogConfig#UNLIMITED}. Key: {@code data.bytes.max} (-1 for no limit).
          */
-        public Builder dataBytesMax(long value) { return set(BrokerSetting.DATA_BYTES_MAX, value); }
+        public Builder dataBytesMax(long value) {
+            return set(BrokerSetting.DATA_BYTES_MAX, value);
+        }
 
         /**
          * Sets the free disk space to reserve. Appends that would use it are rejected. 0 or more; the default, {@link
          * LogStoreConfig#RESERVE_BY_DISK}, is 5% of the disk and at most 1 GiB. Key: {@code reserve.bytes}.
          */
-        public Builder reserveBytes(long value) { return set(BrokerSetting.RESERVE_BYTES, value); }
+        public Builder reserveBytes(long value) {
+            return set(BrokerSetting.RESERVE_BYTES, value);
+        }
 
         /**
          * Sets the period in which all closed segments are checked for corruption. 0 (disabled) to 365 days; default 7
          * days. Key: {@code scrub.interval.ms}.
          */
-        public Builder scrubInterval(Duration value) { return set(BrokerSetting.SCRUB_INTERVAL, value); }
+        public Builder scrubInterval(Duration value) {
+            return set(BrokerSetting.SCRUB_INTERVAL, value);
+        }
 
         /**
          * Sets the time after which appended records are fsynced. 1 ms or more; the default, {@link LogConfig#FOREVER},
          * leaves flushing to the operating system. Key: {@code flush.interval.ms} (-1 for no limit).
          */
-        public Builder flushInterval(Duration value) { return set(BrokerSetting.FLUSH_INTERVAL, value); }
+        public Builder flushInterval(Duration value) {
+            return set(BrokerSetting.FLUSH_INTERVAL, value);
+        }
 
         /**
          * Sets the number of logs recovered in parallel after an unclean shutdown. 1 to 64; default 4. Key: {@code
          * recovery.threads}.
          */
-        public Builder recoveryThreads(int value) { return set(BrokerSetting.RECOVERY_THREADS, value); }
+        public Builder recoveryThreads(int value) {
+            return set(BrokerSetting.RECOVERY_THREADS, value);
+        }
 
         /** Sets the threading mode. Default {@link ThreadingMode#DEDICATED}. */
-        public Builder threading(ThreadingMode value) { return set(BrokerSetting.THREADING, value); }
+        public Builder threading(ThreadingMode value) {
+            return set(BrokerSetting.THREADING, value);
+        }
 
         /**
          * Sets the startup timeout, which excludes log recovery. 1 s to 1 h; default 60 s. Key: {@code
          * start.timeout.ms}.
          */
-        public Builder startTimeout(Duration value) { return set(BrokerSetting.START_TIMEOUT, value); }
+        public Builder startTimeout(Duration value) {
+            return set(BrokerSetting.START_TIMEOUT, value);
+        }
 
         /** Sets the timeout of each shutdown step. 100 ms to 10 min; default 10 s. Key: {@code close.timeout.ms}. */
-        public Builder closeTimeout(Duration value) { return set(BrokerSetting.CLOSE_TIMEOUT, value); }
+        public Builder closeTimeout(Duration value) {
+            return set(BrokerSetting.CLOSE_TIMEOUT, value);
+        }
 
         /**
          * Applies a function to the controller settings. Keys: {@code auto.leader.rebalance.enable}, {@code
          * leader.imbalance.percent}, {@code leader.rebalance.interval.ms} and {@code leader.election.wait.time.ms}.
          */
-        public Builder controller(UnaryOperator<ControllerConfig> change) { return set(BrokerSetting.CONTROLLER, change.apply(BrokerSetting.CONTROLLER.get(values))); }
+        public Builder controller(UnaryOperator<ControllerConfig> change) {
+            return set(BrokerSetting.CONTROLLER, change.apply(BrokerSetting.CONTROLLER.get(values)));
+        }
 
         /**
          * Validates the values and returns the configuration. Does no I/O.

@@ -6,11 +6,8 @@ import static io.tidemark.broker.BrokerSetting.parseMillis;
 import static io.tidemark.broker.BrokerSetting.parseTimeLimit;
 
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.TimestampType;
 import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
@@ -64,14 +61,32 @@ final class BrokerProperties {
     }
 
     private static Map<String, BiConsumer<BrokerConfig.Builder, String>> setters() {
-Map<String, BiConsumer<BrokerConfig.Builder, String>> setters = new TreeMap<>();
-for (BrokerSetting<?> setting : BrokerSetting.all()) { if (!setting.key().isEmpty()) { setters.put(setting.key(), setting::parseInto); } }
-// These keys each set one component of a nested configuration.
-setters.put("timestamp.type", (builder, text) -> builder.timestamps(config -> config.withType(parseEnum(TimestampType.class, text))));
-setters.put("timestamp.difference.max.ms", (builder, text) -> builder.timestamps(config -> config.withDifferenceMax(parseTimeLimit(text))));
-setters.put("auto.leader.rebalance.enable", (builder, text) -> builder.controller(config -> config.withAutoLeaderRebalance(parseBoolean(text))));
-setters.put("leader.imbalance.percent", (builder, text) -> builder.controller(config -> config.withLeaderImbalancePercent(Integer.parseInt(text))));
-setters.put("leader.rebalance.interval.ms", (builder, text) -> builder.controller(config -> config.withLeaderRebalanceInterval(parseMillis(text))));
-setters.put("leader.election.wait.time.ms", (builder, text) -> builder.controller(config -> config.withLeaderElectionWaitTime(parseMillis(text))));
-return setters; }
+        Map<String, BiConsumer<BrokerConfig.Builder, String>> setters = new TreeMap<>();
+        for (BrokerSetting<?> setting : BrokerSetting.all()) {
+            if (!setting.key().isEmpty()) {
+                setters.put(setting.key(), setting::parseInto);
+            }
+        }
+        // These keys each set one component of a nested configuration.
+        setters.put(
+                "timestamp.type",
+                (builder, text) -> builder.timestamps(config -> config.withType(parseEnum(TimestampType.class, text))));
+        setters.put(
+                "timestamp.difference.max.ms",
+                (builder, text) -> builder.timestamps(config -> config.withDifferenceMax(parseTimeLimit(text))));
+        setters.put(
+                "auto.leader.rebalance.enable",
+                (builder, text) -> builder.controller(config -> config.withAutoLeaderRebalance(parseBoolean(text))));
+        setters.put(
+                "leader.imbalance.percent",
+                (builder, text) ->
+                        builder.controller(config -> config.withLeaderImbalancePercent(Integer.parseInt(text))));
+        setters.put(
+                "leader.rebalance.interval.ms",
+                (builder, text) -> builder.controller(config -> config.withLeaderRebalanceInterval(parseMillis(text))));
+        setters.put(
+                "leader.election.wait.time.ms",
+                (builder, text) -> builder.controller(config -> config.withLeaderElectionWaitTime(parseMillis(text))));
+        return setters;
+    }
 }

@@ -5,23 +5,23 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
+
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.wire.PartitionLanes;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import io.tidemark.wire.PartitionLanes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The definition of a broker setting, and the table of all of them.
@@ -33,7 +33,8 @@ import java.util.function.Function;
  * @param name the name of the accessor, used in error messages
  * @param key the properties key; empty if no single key sets the value
  */
-record BrokerSetting<T>(String name, String key, T defaultValue, Function<String, T> parser, BiConsumer<T, ConfigProblems> validator) {
+record BrokerSetting<T>(
+        String name, String key, T defaultValue, Function<String, T> parser, BiConsumer<T, ConfigProblems> validator) {
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
     private static final int GIB = 1024 * MIB;
@@ -45,80 +46,173 @@ record BrokerSetting<T>(String name, String key, T defaultValue, Function<String
     static final BrokerSetting<Integer> BROKER_ID = integer("brokerId", "broker.id", -1, 0, Integer.MAX_VALUE);
     static final BrokerSetting<Path> DATA_DIRECTORY = of("dataDirectory", "data.directory", Path.of(""), Path::of);
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
-    static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY = withoutKey("coordinationSecurity", CoordinationSecurity.none());
+    static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
+            withoutKey("coordinationSecurity", CoordinationSecurity.none());
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");
     static final BrokerSetting<Integer> PORT = integer("port", "port", 0, 0, 65535);
-    static final BrokerSetting<Integer> LANES = integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
+    static final BrokerSetting<Integer> LANES =
+            integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
-    static final BrokerSetting<Duration> SESSION_TTL = duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
-    static final BrokerSetting<Duration> REPLICA_LAG_MAX = duration("replicaLagMax", "replica.lag.max.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
-    static final BrokerSetting<Long> REPLICA_LAG_MAX_RECORDS = limit("replicaLagMaxRecords", "replica.lag.max.records", 1);
-    static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS = choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.STOP);
+    static final BrokerSetting<Duration> SESSION_TTL =
+            duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
+    static final BrokerSetting<Duration> REPLICA_LAG_MAX =
+            duration("replicaLagMax", "replica.lag.max.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
+    static final BrokerSetting<Long> REPLICA_LAG_MAX_RECORDS =
+            limit("replicaLagMaxRecords", "replica.lag.max.records", 1);
+    static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
+            choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.STOP);
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
-    static final BrokerSetting<Boolean> DELETE_TOPIC_ENABLE = of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
-    static final BrokerSetting<Integer> SEGMENT_BYTES = integer("segmentBytes", "segment.bytes", GIB, 4 * KIB, LogConfig.SEGMENT_BYTES_MAX);
-    static final BrokerSetting<Integer> INDEX_INTERVAL_BYTES = integer("indexIntervalBytes", "index.interval.bytes", 4 * KIB, 1, GIB);
-    static final BrokerSetting<Integer> BATCH_BYTES_MAX = integer("batchBytesMax", "batch.bytes.max", MIB, KIB, 15 * MIB);
+    static final BrokerSetting<Boolean> DELETE_TOPIC_ENABLE =
+            of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
+    static final BrokerSetting<Integer> SEGMENT_BYTES =
+            integer("segmentBytes", "segment.bytes", GIB, 4 * KIB, LogConfig.SEGMENT_BYTES_MAX);
+    static final BrokerSetting<Integer> INDEX_INTERVAL_BYTES =
+            integer("indexIntervalBytes", "index.interval.bytes", 4 * KIB, 1, GIB);
+    static final BrokerSetting<Integer> BATCH_BYTES_MAX =
+            integer("batchBytesMax", "batch.bytes.max", MIB, KIB, 15 * MIB);
     static final BrokerSetting<TimestampConfig> TIMESTAMPS = withoutKey("timestamps", TimestampConfig.DEFAULT);
-    static final BrokerSetting<Duration> RETENTION_AGE = timeLimit("retentionAge", "retention.ms", ofDays(7), Duration.ZERO);
+    static final BrokerSetting<Duration> RETENTION_AGE =
+            timeLimit("retentionAge", "retention.ms", ofDays(7), Duration.ZERO);
     static final BrokerSetting<Long> RETENTION_BYTES = limit("retentionBytes", "retention.bytes", 0);
     static final BrokerSetting<Long> DATA_BYTES_MAX = limit("dataBytesMax", "data.bytes.max", 0);
-    static final BrokerSetting<Long> RESERVE_BYTES = longInteger("reserveBytes", "reserve.bytes", LogStoreConfig.RESERVE_BY_DISK, LogStoreConfig.RESERVE_BY_DISK);
-    static final BrokerSetting<Duration> SCRUB_INTERVAL = duration("scrubInterval", "scrub.interval.ms", ofDays(7), Duration.ZERO, ofDays(365));
-    static final BrokerSetting<Duration> FLUSH_INTERVAL = timeLimit("flushInterval", "flush.interval.ms", LogConfig.FOREVER, ofMillis(1));
+    static final BrokerSetting<Long> RESERVE_BYTES = longInteger(
+            "reserveBytes", "reserve.bytes", LogStoreConfig.RESERVE_BY_DISK, LogStoreConfig.RESERVE_BY_DISK);
+    static final BrokerSetting<Duration> SCRUB_INTERVAL =
+            duration("scrubInterval", "scrub.interval.ms", ofDays(7), Duration.ZERO, ofDays(365));
+    static final BrokerSetting<Duration> FLUSH_INTERVAL =
+            timeLimit("flushInterval", "flush.interval.ms", LogConfig.FOREVER, ofMillis(1));
     static final BrokerSetting<Integer> RECOVERY_THREADS = integer("recoveryThreads", "recovery.threads", 4, 1, 64);
     static final BrokerSetting<ThreadingMode> THREADING = withoutKey("threading", ThreadingMode.DEDICATED);
-    static final BrokerSetting<Duration> START_TIMEOUT = duration("startTimeout", "start.timeout.ms", ofSeconds(60), ofSeconds(1), ofHours(1));
-    static final BrokerSetting<Duration> CLOSE_TIMEOUT = duration("closeTimeout", "close.timeout.ms", ofSeconds(10), ofMillis(100), ofMinutes(10));
+    static final BrokerSetting<Duration> START_TIMEOUT =
+            duration("startTimeout", "start.timeout.ms", ofSeconds(60), ofSeconds(1), ofHours(1));
+    static final BrokerSetting<Duration> CLOSE_TIMEOUT =
+            duration("closeTimeout", "close.timeout.ms", ofSeconds(10), ofMillis(100), ofMinutes(10));
     static final BrokerSetting<ControllerConfig> CONTROLLER = withoutKey("controller", ControllerConfig.DEFAULT);
 
-    static List<BrokerSetting<?>> all() { return Collections.unmodifiableList(ALL); }
+    static List<BrokerSetting<?>> all() {
+        return Collections.unmodifiableList(ALL);
+    }
 
     @SuppressWarnings("unchecked") // The builder stores only a T under this name.
-    T get(Map<String, Object> values) { return (T) Objects.requireNonNull(values.get(name), name); }
+    T get(Map<String, Object> values) {
+        return (T) Objects.requireNonNull(values.get(name), name);
+    }
 
-    void check(Map<String, Object> values, ConfigProblems problems) { validator.accept(get(values), problems); }
+    void check(Map<String, Object> values, ConfigProblems problems) {
+        validator.accept(get(values), problems);
+    }
 
-    void parseInto(BrokerConfig.Builder builder, String text) { builder.set(this, parser.apply(text)); }
+    void parseInto(BrokerConfig.Builder builder, String text) {
+        builder.set(this, parser.apply(text));
+    }
 
-    private static <T> BrokerSetting<T> of(String name, String key, T defaultValue, Function<String, T> parser, BiConsumer<T, ConfigProblems> validator) {
+    private static <T> BrokerSetting<T> of(
+            String name,
+            String key,
+            T defaultValue,
+            Function<String, T> parser,
+            BiConsumer<T, ConfigProblems> validator) {
         BrokerSetting<T> setting = new BrokerSetting<>(name, key, defaultValue, parser, validator);
         ALL.add(setting);
         return setting;
     }
 
-    private static <T> BrokerSetting<T> of(String name, String key, T defaultValue, Function<String, T> parser) { return of(name, key, defaultValue, parser, (value, problems) -> {}); }
+    private static <T> BrokerSetting<T> of(String name, String key, T defaultValue, Function<String, T> parser) {
+        return of(name, key, defaultValue, parser, (value, problems) -> {});
+    }
 
-    private static <T> BrokerSetting<T> withoutKey(String name, T defaultValue) { return of(name, "", defaultValue, text -> { throw new IllegalStateException("setting has no properties key: name=" + name); }); }
+    private static <T> BrokerSetting<T> withoutKey(String name, T defaultValue) {
+        return of(name, "", defaultValue, text -> {
+            throw new IllegalStateException("setting has no properties key: name=" + name);
+        });
+    }
 
-    private static BrokerSetting<String> text(String name, String key, String defaultValue) { return of(name, key, defaultValue, text -> text); }
+    private static BrokerSetting<String> text(String name, String key, String defaultValue) {
+        return of(name, key, defaultValue, text -> text);
+    }
 
-    private static <E extends Enum<E>> BrokerSetting<E> choice(String name, String key, E defaultValue) { return of(name, key, defaultValue, text -> parseEnum(defaultValue.getDeclaringClass(), text)); }
+    private static <E extends Enum<E>> BrokerSetting<E> choice(String name, String key, E defaultValue) {
+        return of(name, key, defaultValue, text -> parseEnum(defaultValue.getDeclaringClass(), text));
+    }
 
-    private static BrokerSetting<Integer> integer(String name, String key, int defaultValue, int min, int max) { return of(name, key, defaultValue, Integer::valueOf, (value, problems) -> problems.checkRange(name, value, min, max)); }
+    private static BrokerSetting<Integer> integer(String name, String key, int defaultValue, int min, int max) {
+        return of(
+                name,
+                key,
+                defaultValue,
+                Integer::valueOf,
+                (value, problems) -> problems.checkRange(name, value, min, max));
+    }
 
-    private static BrokerSetting<Long> longInteger(String name, String key, long defaultValue, long min) { return of(name, key, defaultValue, Long::valueOf, (value, problems) -> problems.checkRange(name, value, min, Long.MAX_VALUE)); }
+    private static BrokerSetting<Long> longInteger(String name, String key, long defaultValue, long min) {
+        return of(
+                name,
+                key,
+                defaultValue,
+                Long::valueOf,
+                (value, problems) -> problems.checkRange(name, value, min, Long.MAX_VALUE));
+    }
 
     /** Defines a count that is unlimited by default. */
-    private static BrokerSetting<Long> limit(String name, String key, long min) { return of(name, key, LogConfig.UNLIMITED, BrokerSetting::parseLimit, (value, problems) -> problems.checkRange(name, value, min, LogConfig.UNLIMITED)); }
+    private static BrokerSetting<Long> limit(String name, String key, long min) {
+        return of(
+                name,
+                key,
+                LogConfig.UNLIMITED,
+                BrokerSetting::parseLimit,
+                (value, problems) -> problems.checkRange(name, value, min, LogConfig.UNLIMITED));
+    }
 
-    private static BrokerSetting<Duration> duration(String name, String key, Duration defaultValue, Duration min, Duration max) { return of(name, key, defaultValue, BrokerSetting::parseMillis, (value, problems) -> problems.checkDuration(name, value, min, max)); }
+    private static BrokerSetting<Duration> duration(
+            String name, String key, Duration defaultValue, Duration min, Duration max) {
+        return of(
+                name,
+                key,
+                defaultValue,
+                BrokerSetting::parseMillis,
+                (value, problems) -> problems.checkDuration(name, value, min, max));
+    }
 
     /** Defines a duration that may be unlimited. */
-    private static BrokerSetting<Duration> timeLimit(String name, String key, Duration defaultValue, Duration min) { return of(name, key, defaultValue, BrokerSetting::parseTimeLimit, (value, problems) -> problems.checkDuration(name, value, min, LogConfig.FOREVER)); }
+    private static BrokerSetting<Duration> timeLimit(String name, String key, Duration defaultValue, Duration min) {
+        return of(
+                name,
+                key,
+                defaultValue,
+                BrokerSetting::parseTimeLimit,
+                (value, problems) -> problems.checkDuration(name, value, min, LogConfig.FOREVER));
+    }
 
-    static boolean parseBoolean(String text) { return switch (text) { case "true" -> true; case "false" -> false; default -> throw new IllegalArgumentException("true or false"); }; }
+    static boolean parseBoolean(String text) {
+        return switch (text) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new IllegalArgumentException("true or false");
+        };
+    }
 
     static <E extends Enum<E>> E parseEnum(Class<E> type, String text) {
         Set<E> choices = EnumSet.allOf(type);
-        for (E choice : choices) { if (choice.name().equals(text)) { return choice; } }
+        for (E choice : choices) {
+            if (choice.name().equals(text)) {
+                return choice;
+            }
+        }
         throw new IllegalArgumentException(choices.stream().map(Enum::name).collect(Collectors.joining(" or ")));
     }
 
-    static Duration parseMillis(String text) { return ofMillis(Long.parseLong(text)); }
+    static Duration parseMillis(String text) {
+        return ofMillis(Long.parseLong(text));
+    }
 
-    static Duration parseTimeLimit(String text) { long value = Long.parseLong(text); return value == NO_LIMIT ? LogConfig.FOREVER : ofMillis(value); }
+    static Duration parseTimeLimit(String text) {
+        long value = Long.parseLong(text);
+        return value == NO_LIMIT ? LogConfig.FOREVER : ofMillis(value);
+    }
 
-    private static long parseLimit(String text) { long value = Long.parseLong(text); return value == NO_LIMIT ? LogConfig.UNLIMITED : value; }
+    private static long parseLimit(String text) {
+        long value = Long.parseLong(text);
+        return value == NO_LIMIT ? LogConfig.UNLIMITED : value;
+    }
 }

@@ -1,8 +1,6 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStoreConfig;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,8 +12,6 @@ final class ConfigProblems {
     private static final int RACK_LENGTH_MAX = 255;
 
     private final List<String> problems = new ArrayList<>();
-
-    
 
     void add(String problem) {
         problems.add(problem);
@@ -35,7 +31,9 @@ final class ConfigProblems {
 
     /** Checks everything except the ranges that {@link BrokerSetting} declares. */
     void checkRules(Map<String, Object> values) {
-        if (BrokerSetting.DATA_DIRECTORY.get(values).toString().isEmpty()) { add("dataDirectory must be set"); }
+        if (BrokerSetting.DATA_DIRECTORY.get(values).toString().isEmpty()) {
+            add("dataDirectory must be set");
+        }
         checkCoordination(BrokerSetting.COORDINATION.get(values));
         checkHosts(BrokerSetting.HOST.get(values), BrokerSetting.ADVERTISED_HOST.get(values));
         checkRack(BrokerSetting.RACK.get(values));
@@ -85,10 +83,9 @@ final class ConfigProblems {
 
     private void checkReplicaLag(Duration sessionTtl, Duration replicaLagMax) {
         if (replicaLagMax.compareTo(sessionTtl) < 0) {
-            problems.add(
-                    "replicaLagMax must not be below sessionTtl, or followers leave the ISR during pauses"
-                            + " that their session survives: replicaLagMax=" + replicaLagMax + ", sessionTtl="
-                            + sessionTtl);
+            problems.add("replicaLagMax must not be below sessionTtl, or followers leave the ISR during pauses"
+                    + " that their session survives: replicaLagMax=" + replicaLagMax + ", sessionTtl="
+                    + sessionTtl);
         }
     }
 
@@ -98,8 +95,6 @@ final class ConfigProblems {
                     + ", segmentBytes=" + segmentBytes);
         }
     }
-
-
 
     void throwIfAny() {
         if (!problems.isEmpty()) {

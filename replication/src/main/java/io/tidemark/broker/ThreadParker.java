@@ -16,8 +16,6 @@ final class ThreadParker {
     private final AtomicReference<@Nullable Thread> waiter = new AtomicReference<>();
     private long waitNs = MIN_NS;
 
-    
-
     /** Parks if the work count is 0. Called by one thread only. */
     void idle(int workCount) {
         if (workCount > 0) {

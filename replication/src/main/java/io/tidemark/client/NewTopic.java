@@ -197,13 +197,14 @@ public final class NewTopic {
             }
             if (!assignment.isEmpty()) {
                 if (partitions.isPresent() && partitions.getAsInt() != assignment.size()) {
-                    throw new IllegalArgumentException("the assignment does not match the partition count: topic=" + name
-                            + ", assigned=" + assignment.size() + ", partitions=" + partitions.getAsInt()
-                            + "; omit the partition count");
+                    throw new IllegalArgumentException(
+                            "the assignment does not match the partition count: topic=" + name
+                                    + ", assigned=" + assignment.size() + ", partitions=" + partitions.getAsInt()
+                                    + "; omit the partition count");
                 }
                 if (chosenPlacement.isPresent()) {
-                    throw new IllegalArgumentException("an assignment cannot be combined with a placement: topic=" + name + ", placement="
-                            + placement + "; omit one of them");
+                    throw new IllegalArgumentException("an assignment cannot be combined with a placement: topic="
+                            + name + ", placement=" + placement + "; omit one of them");
                 }
             }
             return new NewTopic(new Builder(this));

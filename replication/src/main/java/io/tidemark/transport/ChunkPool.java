@@ -27,7 +27,7 @@ final class ChunkPool {
     }
 
     /** Recycles a chunk whose reference count is 1. */
-    void giveBack(ByteBuf chunk) {
+    void recycle(ByteBuf chunk) {
         if (closed || free.size() == FREE_MAX) {
             chunk.release();
         } else {

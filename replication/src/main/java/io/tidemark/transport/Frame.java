@@ -19,8 +19,6 @@ public final class Frame {
     private int payloadLength;
     private @Nullable LogSlice lease;
 
-    
-
     /**
      * Wraps a frame whose lengths are already validated. {@code index} is that of the header, after the length fields.
      */

@@ -218,7 +218,7 @@ final class NettyConnection implements Connection, FrameSink {
     }
 
     /** Delivers the frame and the remaining bytes that the previous transport had read. */
-    void goOn(Frame first, DirectBuffer rest) {
+    void resumeAfterHandover(Frame first, DirectBuffer rest) {
         open();
         try {
             if (state == State.OPEN) {

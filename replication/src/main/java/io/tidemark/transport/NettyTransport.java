@@ -284,7 +284,7 @@ public final class NettyTransport implements Transport {
         registered.addListener(done -> {
             if (done.isSuccess()) {
                 channel.pipeline().addLast(connection.events());
-                defer(() -> connection.goOn(handover.first(), handover.rest()));
+                defer(() -> connection.resumeAfterHandover(handover.first(), handover.rest()));
             } else {
                 connection.closeFor(done.cause());
             }

@@ -93,7 +93,7 @@ final class SendBuffer {
         ByteBuf first = handedOver.peekFirst();
         while (first != null && first.refCnt() == 1) {
             handedOver.pollFirst();
-            pool.giveBack(first);
+            pool.recycle(first);
             first = handedOver.peekFirst();
         }
     }
@@ -101,7 +101,7 @@ final class SendBuffer {
     /** Releases all chunks. The channel must be closed, so that Netty holds no references. */
     void release() {
         if (current != null) {
-            pool.giveBack(current);
+            pool.recycle(current);
             current = null;
         }
         reclaim();

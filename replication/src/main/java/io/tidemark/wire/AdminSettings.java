@@ -4,6 +4,7 @@ package io.tidemark.wire;
 public final class AdminSettings {
     /** The total partition count. */
     public static final String PARTITIONS = "partitions";
+
     public static final String REPLICATION_FACTOR = "replication.factor";
     public static final String MIN_ISR = "min.isr";
     /** REPLICATED or FSYNCED. */

@@ -58,8 +58,6 @@ public final class MessageReader {
     private final WitnessRequestDecoder witnessRequest = new WitnessRequestDecoder();
     private final WitnessReplyDecoder witnessReply = new WitnessReplyDecoder();
 
-    
-
     public HelloDecoder hello(DirectBuffer buffer, int index, int length) {
         MessageShape.check(HelloDecoder.TEMPLATE_ID, buffer, index, length);
         return hello.wrapAndApplyHeader(buffer, index, messageHeader);

@@ -198,8 +198,8 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
 
     private void checkValue(String field, int value, int expected) {
         if (value != expected) {
-            throw new WireFormatException("invalid message header: message=" + name + ", field=" + field
-                    + ", value=" + value + ", expected=" + expected);
+            throw new WireFormatException("invalid message header: message=" + name + ", field=" + field + ", value="
+                    + value + ", expected=" + expected);
         }
     }
 

@@ -61,8 +61,6 @@ public final class MessageWriter {
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
     private MessageEncoderFlyweight current = hello;
 
-    
-
     /** Returns the buffer, always the same instance, with the current message at index 0. */
     public MutableDirectBuffer buffer() {
         return buffer;

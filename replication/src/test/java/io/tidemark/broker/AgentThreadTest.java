@@ -12,7 +12,7 @@ import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.YieldingIdleStrategy;
 import org.junit.jupiter.api.Test;
 
-/** whatever ends or disturbs the thread of an agent, somebody is told, and the agent is closed. */
+/** every failure of an agent thread is reported, and the agent is closed. */
 class AgentThreadTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -50,9 +50,9 @@ class AgentThreadTest {
                 }
             });
 
-    // An Error is told, and the agent goes on; that it is stopped is no news.
+    // An Error is reported; a requested stop is not.
     @Test
-    void shouldGoOnAfterAnErrorUntilItIsStopped() throws InterruptedException {
+    void shouldContinueAfterAnErrorUntilItIsStopped() throws InterruptedException {
         assertTrue(cycles.await(10, TimeUnit.SECONDS));
         thread.stop(TIMEOUT);
         assertTrue(thread.hasEnded());
@@ -61,7 +61,7 @@ class AgentThreadTest {
 
     // The agent is busy all the time; it ends nevertheless, and is closed although the handler throws.
     @Test
-    void shouldTellOfAnInterruptBeforeItClosesTheAgent() throws InterruptedException {
+    void shouldReportAnInterruptBeforeItClosesTheAgent() throws InterruptedException {
         assertTrue(cycles.await(10, TimeUnit.SECONDS));
         Thread.getAllStackTraces().keySet().stream()
                 .filter(each -> each.getName().equals("agent"))
@@ -71,7 +71,7 @@ class AgentThreadTest {
         assertEquals(
                 List.of(
                         "injected",
-                        "a thread of the broker was interrupted by somebody else: thread=agent",
+                        "a broker thread was interrupted externally: thread=agent",
                         "the handler fails as well",
                         "closed"),
                 events);

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two brokers in one JVM do not notice each other, and nothing of a closed one is left. */
+/** Brokers in one JVM are independent, and a closed one leaks nothing. */
 class BrokerCloseTest {
     @TempDir
     Path root;
@@ -48,7 +48,7 @@ class BrokerCloseTest {
                     Set.of("tidemark-2-conductor", "tidemark-2-lane-0", "tidemark-2-maintenance", "tidemark-2-sync-0"),
                     Leftovers.threads());
             assertTrue(cluster.read(MetadataKeys.brokerId(1)).isEmpty(), "the registration is there");
-            // The other one goes on, and takes over.
+            // The other broker takes over.
             Cluster.await("leads", () -> cluster.state("orders", 0).leader().broker() == 2);
             assertEquals(2, cluster.broker(2).brokerId());
         }
@@ -84,9 +84,9 @@ class BrokerCloseTest {
         }
     }
 
-    // CO-12: the service is away; the close ends within its deadlines, and the folder is marked as cleanly stopped.
+    // CO-12: the close meets its deadlines and still writes the clean shutdown marker.
     @Test
-    void shouldCloseInTimeWhenCoordinationIsAway() {
+    void shouldCloseInTimeWhenCoordinationIsUnreachable() {
         try (Cluster cluster = new Cluster(root)) {
             Broker broker = cluster.start(1);
             cluster.store().faults().partition(cluster.clientOf(1));

@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,7 +37,6 @@ class BrokerConfigTest {
         assertEquals(0, config.port());
     }
 
-    // One message tells everything that is wrong, so that nobody mends one value per attempt.
     @Test
     void shouldListAllProblemsAtOnceWhenValuesAreOutOfRange() {
         BrokerConfig.Builder builder = BrokerConfig.builder()
@@ -50,11 +50,11 @@ class BrokerConfigTest {
         String message = problems(builder);
 
         assertTrue(message.startsWith("invalid broker configuration: "), message);
-        assertTrue(message.contains("brokerId must lie between 0 and 2147483647: brokerId=-5"), message);
+        assertTrue(message.contains("brokerId must be between 0 and 2147483647: brokerId=-5"), message);
         assertTrue(message.contains("dataDirectory must be set"), message);
         assertTrue(message.contains("coordination must be set; give a URI such as zk://"), message);
-        assertTrue(message.contains("port must lie between 0 and 65535: port=70000"), message);
-        assertTrue(message.contains("minIsr must lie between 1 and 100: minIsr=0"), message);
+        assertTrue(message.contains("port must be between 0 and 65535: port=70000"), message);
+        assertTrue(message.contains("minIsr must be between 1 and 100: minIsr=0"), message);
         assertTrue(message.contains("batchBytesMax must not exceed segmentBytes: batchBytesMax=6000"), message);
         assertTrue(message.lines().count() == 1, message);
     }
@@ -67,12 +67,11 @@ class BrokerConfigTest {
         assertTrue(message.contains("replicaLagMax=PT7S, sessionTtl=PT8S"), message);
     }
 
-    // Nobody can connect to a wildcard.
     @Test
-    void shouldDemandAnAdvertisedHostWhenTheHostIsAWildcard() {
+    void shouldRequireAnAdvertisedHostWhenTheHostIsAWildcard() {
         String message = problems(valid().host("0.0.0.0"));
 
-        assertTrue(message.contains("advertisedHost=0.0.0.0; set it beside host=0.0.0.0"), message);
+        assertTrue(message.contains("advertisedHost=0.0.0.0; set it explicitly when host=0.0.0.0"), message);
         assertEquals(
                 "db7", valid().host("0.0.0.0").advertisedHost("db7").build().advertisedHost());
     }
@@ -81,7 +80,7 @@ class BrokerConfigTest {
     void shouldRejectCoordinationWhenItHasNoScheme() {
         assertTrue(
                 problems(valid().coordination("nowhere")).contains("coordination has no scheme: coordination=nowhere"));
-        assertTrue(problems(valid().coordination("zk://a b")).contains("coordination is no URI: "));
+        assertTrue(problems(valid().coordination("zk://a b")).contains("coordination is not a valid URI: "));
     }
 
     private static Properties everyKey() {
@@ -185,7 +184,7 @@ class BrokerConfigTest {
                 "coordination.credentials.file", directory.resolve("none").toString());
         assertRejectedWithout("hush-31", "credentials cannot be read: file=" + directory.resolve("none"), properties);
         properties.remove("coordination.credentials.file");
-        assertRejectedWithout("hush-31", "coordination must not hold a user", properties);
+        assertRejectedWithout("hush-31", "coordination must not contain user info", properties);
     }
 
     private static void assertRejectedWithout(String secret, String expected, Properties properties) {
@@ -198,7 +197,7 @@ class BrokerConfigTest {
 
     // A misspelt key must not be taken as "use the default".
     @Test
-    void shouldRejectPropertiesWhenAKeyIsUnknownOrAValueIsNoNumber() {
+    void shouldRejectPropertiesWhenAKeyIsUnknownOrAValueIsNotANumber() {
         Properties properties = new Properties();
         properties.setProperty("broker.ids", "7");
         properties.setProperty("port", "http");
@@ -211,6 +210,27 @@ class BrokerConfigTest {
                 message.contains("unknown key: key=broker.ids, known=[advertised.host, auto.leader.rebalance.enable,"),
                 message);
         assertTrue(message.contains("port must be a whole number: port=http"), message);
+    }
+
+    @Test
+    void shouldBeAValueThatIsIndependentOfItsBuilder() {
+        BrokerConfig.Builder builder = valid().host("first");
+        BrokerConfig first = builder.build();
+        BrokerConfig second = builder.host("second").build();
+        assertEquals("first", first.host());
+        assertEquals("second", second.advertisedHost());
+        assertNotEquals(first, second);
+        assertEquals(first.hashCode(), valid().host("first").build().hashCode());
+        assertTrue(first.toString().startsWith("BrokerConfig[brokerId=1, dataDirectory=data, "), first.toString());
+    }
+
+    @Test
+    void shouldHaveAnAccessorForEverySetting() throws ReflectiveOperationException {
+        BrokerConfig config = BrokerConfig.from(everyKey());
+        for (BrokerSetting<?> setting : BrokerSetting.all()) {
+            Object value = BrokerConfig.class.getMethod(setting.name()).invoke(config);
+            assertTrue(config.toString().contains(setting.name() + "=" + value), setting.name());
+        }
     }
 
     private static BrokerConfig.Builder valid() {

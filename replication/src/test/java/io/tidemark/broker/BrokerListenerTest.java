@@ -32,7 +32,7 @@ class BrokerListenerTest {
     }
 
     @Test
-    void shouldReportTheWholeIncarnationCycleInBothThreadingModes() {
+    void shouldReportTheWholeLifecycleInBothThreadingModes() {
         for (ThreadingMode mode : ThreadingMode.values()) {
             RecordingListener early = new RecordingListener();
             RecordingListener late = new RecordingListener();

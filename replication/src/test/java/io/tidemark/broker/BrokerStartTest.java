@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A start that cannot succeed says why in one line, and leaves nothing behind. */
+/** A failed start gives a one-line reason and leaks nothing. */
 class BrokerStartTest {
     @TempDir
     Path root;
@@ -39,7 +39,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatThePortIsInUse() throws IOException {
+    void shouldReportThatThePortIsInUse() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String text = rejection(config(1).port(taken.getLocalPort()));
 
@@ -49,20 +49,20 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheDirectoryBelongsToAnotherBroker() {
+    void shouldReportThatTheDirectoryBelongsToAnotherBroker() {
         Broker.start(config(1).build(), client).close();
 
         String text = rejection(config(2).dataDirectory(root.resolve("broker-1")));
 
         assertEquals(
-                "data folder belongs to another broker: dataDirectory=" + root.resolve("broker-1")
-                        + ", folderBrokerId=1, brokerId=2; start broker 1 with it, or give broker 2 a folder of its"
-                        + " own",
+                "data directory belongs to another broker: dataDirectory=" + root.resolve("broker-1")
+                        + ", directoryBrokerId=1, brokerId=2; start broker 1 with it,"
+                        + " or give broker 2 its own directory",
                 text);
     }
 
     @Test
-    void shouldSayThatTheDirectoryBelongsToAnotherCluster() {
+    void shouldReportThatTheDirectoryBelongsToAnotherCluster() {
         Broker.start(config(1).build(), client).close();
         try (LocalStore otherStore = LocalStore.create();
                 Coordination other = otherStore.connect(CoordinationConfig.defaults())) {
@@ -84,7 +84,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheDirectoryIsInUse() {
+    void shouldReportThatTheDirectoryIsInUse() {
         try (Broker running = Broker.start(config(1).build(), client)) {
             String text = rejection(config(1));
 
@@ -94,17 +94,17 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheDirectoryCannotBeWritten() throws IOException {
-        Path file = Files.writeString(root.resolve("a-file"), "not a folder");
+    void shouldReportThatTheDirectoryCannotBeWritten() throws IOException {
+        Path file = Files.writeString(root.resolve("a-file"), "not a directory");
 
         String text = rejection(config(1).dataDirectory(file));
 
-        assertTrue(text.contains("data folder cannot be opened"), text);
+        assertTrue(text.contains("data directory cannot be opened"), text);
         assertTrue(text.contains(file.toString()), text);
     }
 
     @Test
-    void shouldSayThatTheSchemeIsUnknown() {
+    void shouldReportThatTheSchemeIsUnknown() {
         String text = String.valueOf(assertThrows(
                         BrokerStartException.class,
                         () -> Broker.start(config(1).coordination("paxos://h:1").build()))
@@ -115,7 +115,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatCoordinationCannotBeReached() {
+    void shouldReportThatCoordinationCannotBeReached() {
         store.faults().disconnect(client);
 
         String text = rejection(config(1).coordination("zk://h1:2181/x").startTimeout(Duration.ofSeconds(1)));
@@ -128,7 +128,7 @@ class BrokerStartTest {
     }
 
     @Test
-    void shouldSayThatTheIdIsInUse() {
+    void shouldReportThatTheIdIsInUse() {
         try (Broker running = Broker.start(config(1).build(), client)) {
             String text = rejection(config(1).dataDirectory(root.resolve("other-folder")));
 
@@ -139,7 +139,7 @@ class BrokerStartTest {
         }
     }
 
-    // A start that failed must not stand in the way of the next one.
+    // A failed start must not block the next one.
     @Test
     void shouldStartWhenTheReasonIsGone() {
         store.faults().disconnect(client);

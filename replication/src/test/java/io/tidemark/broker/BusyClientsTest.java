@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Requests of many threads that wait for many partitions, while leaders change. It ends when two brokers have stopped
- * and come back, or after as many seconds as {@code -Dtidemark.busy.seconds} says.
+ * Many threads send requests for many partitions during leader changes. Runs until two brokers have restarted, or for
+ * {@code -Dtidemark.busy.seconds}.
  */
 class BusyClientsTest {
     private static final String TOPIC = "orders";
@@ -53,7 +53,7 @@ class BusyClientsTest {
     @TempDir
     Path root;
 
-    /** Whoever completes a request may do anything in it, also wait for another one: it must hold no lock. */
+    /** A completion callback may run arbitrary code, so no lock may be held. */
     private void onCompletion() {
         if (completed.incrementAndGet() % LOOKED_AT == 0) {
             long[] self = {Thread.currentThread().getId()};
@@ -66,7 +66,7 @@ class BusyClientsTest {
         }
     }
 
-    /** Sends a record to every partition and waits for all, again and again until it is enough. */
+    /** Repeatedly sends a record to every partition and waits for all of them. */
     private void produce(Producer producer) {
         byte[] value = "v".getBytes(StandardCharsets.UTF_8);
         while (!isEnough) {
@@ -79,7 +79,7 @@ class BusyClientsTest {
         }
     }
 
-    /** Reads until everything was read that the producers have sent; gives how many records. */
+    /** Consumes all produced records and returns their number. */
     private int consume(Client client, CompletableFuture<Integer> total) {
         int read = 0;
         try (Consumer consumer = client.consumer()) {
@@ -91,7 +91,7 @@ class BusyClientsTest {
         return read;
     }
 
-    /** Stops two brokers one after the other and starts them again, at least once; gives how often leaders changed. */
+    /** Restarts two brokers in turn, at least once, and returns the number of leader changes. */
     private static int restartBrokers(Cluster cluster) {
         int before = leaderEpochs(cluster);
         long beganNs = System.nanoTime();
@@ -110,7 +110,7 @@ class BusyClientsTest {
                 .sum();
     }
 
-    /** Looks for threads that wait for each other, or for one lock for long. */
+    /** Detects deadlocks and long lock waits. */
     private void watch(CompletableFuture<Void> end) {
         Map<Long, long[]> blocked = new HashMap<>();
         while (!end.isDone() && found.get() == null) {
@@ -133,8 +133,8 @@ class BusyClientsTest {
             }
             try {
                 end.get(20, TimeUnit.MILLISECONDS);
-            } catch (TimeoutException goOn) {
-                // The time for the next look.
+            } catch (TimeoutException resumeAfterHandover) {
+                // Time for the next check.
             } catch (ExecutionException | InterruptedException ended) {
                 return;
             }

@@ -29,10 +29,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/**
- * Real brokers in this JVM: real threads, sockets and folders, with a coordination service in memory that each of them
- * reaches by a client of its own.
- */
+/** Real brokers in this JVM, each with its own client of one in-memory coordination service. */
 final class Cluster implements AutoCloseable {
     static final Duration TTL = Duration.ofSeconds(2);
     private static final Duration LAG_MAX = Duration.ofSeconds(30);
@@ -59,40 +56,40 @@ final class Cluster implements AutoCloseable {
         return store;
     }
 
-    /** Sets the time to live of the sessions of brokers that are started from now on. */
+    /** Sets the session TTL of brokers started later. */
     void sessionTtl(Duration ttl) {
         sessionTtl = ttl;
     }
 
-    /** Sets among how many lanes brokers that are started from now on spread their partitions. */
+    /** Sets the lane count of brokers started later. */
     void lanes(int count) {
         lanes = count;
     }
 
-    /** Sets how brokers that are started from now on decide as controller. */
+    /** Changes the controller settings of brokers started later. */
     void controller(UnaryOperator<ControllerConfig> change) {
         controller = change;
     }
 
-    /** Sets whose time records have at brokers that are started from now on. */
+    /** Changes the timestamp settings of brokers started later. */
     void timestamps(UnaryOperator<TimestampConfig> change) {
         timestamps = change;
     }
 
-    /** Writes a key that is not there, as a person would. */
+    /** Creates a key, as an operator would. */
     void write(Key key, String text) {
         Txn txn =
                 Txn.builder().create(key, text.getBytes(StandardCharsets.UTF_8)).build();
         assertTrue(observer.commit(txn).toCompletableFuture().join().isCommitted(), () -> "is there: key=" + key);
     }
 
-    /** Starts a broker, or starts it again on its old folder. */
+    /** Starts a broker, reusing its data directory if it has one. */
     Broker start(int id) {
         Coordination client = store.connect(
                 CoordinationConfig.builder().clientName("client-" + id).build());
         try {
             Broker broker = Broker.start(config(id).build(), client);
-            // A broker that comes back is found where it was.
+            // A restarted broker keeps its port.
             ports.put(
                     id,
                     Integer.parseInt(broker.address().substring(broker.address().lastIndexOf(':') + 1)));
@@ -105,7 +102,6 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** The data folder of a broker. */
     Path directory(int id) {
         return root.resolve("broker-" + id);
     }
@@ -143,7 +139,7 @@ final class Cluster implements AutoCloseable {
         return brokers.values();
     }
 
-    /** Where the running brokers are reached, as a client wants it. */
+    /** Returns the bootstrap list of the running brokers. */
     String addresses() {
         return brokers.values().stream().map(Broker::address).collect(Collectors.joining(","));
     }
@@ -161,7 +157,7 @@ final class Cluster implements AutoCloseable {
         Broker broker = broker(id);
         brokers.remove(id);
         broker.abort();
-        // A dead process renews nothing and hears nothing.
+        // A crashed process renews no session and receives no events.
         store.faults().partition(clientOf(id));
     }
 
@@ -175,7 +171,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** The records of all partitions of a topic, by partition, as they are stored. */
+    /** Returns the stored partition states of a topic. */
     Map<PartitionId, PartitionState> states(String topic) {
         Map<PartitionId, PartitionState> states = new HashMap<>();
         Optional<Entry> entry = read(MetadataKeys.topic(topic));
@@ -192,7 +188,6 @@ final class Cluster implements AutoCloseable {
         return states;
     }
 
-    /** The record of one partition. */
     PartitionState state(String topic, int partition) {
         return states(topic).entrySet().stream()
                 .filter(entry -> entry.getKey().partition() == partition)
@@ -201,7 +196,7 @@ final class Cluster implements AutoCloseable {
                 .orElseThrow(() -> new AssertionError("no record: topic=" + topic + ", partition=" + partition));
     }
 
-    /** Whether this very life of a broker is registered. */
+    /** Returns whether this incarnation is registered. */
     boolean isAlive(Replica replica) {
         return read(MetadataKeys.brokerId(replica.broker()))
                 .map(entry -> MetadataJson.decodeBroker("/brokers/ids", entry.value()))
@@ -225,7 +220,7 @@ final class Cluster implements AutoCloseable {
         return observer.get(key, ReadMode.LINEARIZABLE).toCompletableFuture().join();
     }
 
-    /** Waits until something is true, and says how long that took. */
+    /** Waits for a condition and returns the elapsed time. */
     static Duration await(String what, BooleanSupplier condition) {
         long beganNs = System.nanoTime();
         while (!condition.getAsBoolean()) {

@@ -83,7 +83,7 @@ class ClusterTest {
         assertEquals(2, produce(created, 0, "c").baseOffset());
     }
 
-    // R=3, minIsr=2, a follower dies: its session outlives it by far, but commits go on and the ISR shrinks at once.
+    // R=3, minIsr=2: the ISR shrinks and commits continue long before the follower's session expires.
     @Test
     void shouldShrinkTheIsrAtOnceWhenAFollowerDies() {
         cluster.sessionTtl(Duration.ofSeconds(20));
@@ -179,9 +179,9 @@ class ClusterTest {
         assertEquals(List.of("a", "b"), read(created, 0));
     }
 
-    // I-16: a controller that was deposed long ago has a message on the way; it changes nothing.
+    // I-16: a delayed message from a former controller has no effect.
     @Test
-    void shouldRejectRecordsWhenTheyComeFromAnOlderController() {
+    void shouldRejectPartitionStatesFromAnOlderController() {
         cluster.startAll(3);
         RawClient.Created created = create("orders", 1);
         produce(created, 0, "a");
@@ -201,7 +201,7 @@ class ClusterTest {
         assertEquals(before.leaderEpoch(), cluster.state("orders", 0).leaderEpoch());
     }
 
-    // C-03: two clients create the same topic at once; one wins, the other one is told.
+    // C-03: two clients create the same topic concurrently; exactly one succeeds.
     @Test
     void shouldCreateATopicOnceWhenAskedTwice() {
         cluster.startAll(3);
@@ -215,7 +215,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldSayWhatIsMissingWhenThereAreTooFewBrokers() {
+    void shouldReportWhatIsMissingWhenThereAreTooFewBrokers() {
         cluster.start(1);
         RawClient.Created created = create("orders", 1);
 
@@ -227,9 +227,8 @@ class ClusterTest {
                 created.message());
     }
 
-    // Only the controller decides about topics.
     @Test
-    void shouldSendTheClientAwayWhenTheBrokerIsNotTheController() {
+    void shouldRejectAdminRequestsWhenTheBrokerIsNotTheController() {
         cluster.startAll(3);
         Cluster.await("a controller", () -> !cluster.controller().isNone());
         int other = cluster.controller().broker() == 1 ? 2 : 1;
@@ -241,7 +240,6 @@ class ClusterTest {
         }
     }
 
-    // Producer ids are given out by every broker, and never twice.
     @Test
     void shouldNeverGiveAProducerIdTwice() {
         cluster.startAll(2);
@@ -257,7 +255,7 @@ class ClusterTest {
     }
 
     @Test
-    void shouldTellItsCounters() {
+    void shouldReportItsCounters() {
         cluster.startAll(1);
         try (RawClient client = new RawClient(cluster.broker(1).address())) {
             assertEquals(

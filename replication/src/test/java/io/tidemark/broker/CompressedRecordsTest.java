@@ -107,7 +107,7 @@ class CompressedRecordsTest {
         }
     }
 
-    // The leader's clock counts where the brokers say so, and the producer's where they say nothing.
+    // The producer's timestamp is kept unless the broker is configured for append time.
     @Test
     void shouldStampRecordsWithTheLeadersTimeWhenAsked() throws IOException {
         for (TimestampType type : TimestampType.values()) {
@@ -138,7 +138,7 @@ class CompressedRecordsTest {
         return new UnsafeBuffer(copy);
     }
 
-    /** Makes the checksum right again, as somebody would who means harm. */
+    /** Recomputes the checksum after the batch was modified. */
     private static UnsafeBuffer summed(UnsafeBuffer batch) {
         java.util.zip.CRC32C checksum = new java.util.zip.CRC32C();
         checksum.update(batch.byteArray(), 21, batch.capacity() - 21);
@@ -146,8 +146,8 @@ class CompressedRecordsTest {
         return batch;
     }
 
-    // A batch whose records are no compressed bytes, and one that would become larger than is allowed, are refused with
-    // a text that says so; nothing is stored, and the broker goes on.
+    // Batches that cannot be decompressed or expand beyond the limit are rejected with a reason. Nothing is stored, and
+    // the broker keeps serving.
     @Test
     void shouldRejectHostileCompressedBatches() {
         try (Cluster cluster = new Cluster(root)) {
@@ -184,8 +184,8 @@ class CompressedRecordsTest {
         }
     }
 
-    // A broker, a consumer and a producer that lack the library name the artifact; the broker stores nothing, and the
-    // consumer hands over what it can read and stays where it is.
+    // Without the codec library, broker, consumer and producer each name the artifact. The broker stores nothing, and
+    // the consumer stops at the first unreadable batch.
     @Test
     void shouldNameTheArtifactThatIsMissing() throws Exception {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -251,7 +251,7 @@ class CompressedRecordsTest {
         }
     }
 
-    /** The rest of the next line that begins so; other lines, of the log, are passed over. */
+    /** Returns the rest of the next line with this prefix, skipping log output. */
     private static String lineWith(BufferedReader output, String beginning) throws IOException {
         List<String> passed = new ArrayList<>();
         for (String line = output.readLine(); line != null; line = output.readLine()) {

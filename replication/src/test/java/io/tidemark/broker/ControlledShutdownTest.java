@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Brokers are closed one after the other while records are under way. R=3, minIsr=2, acks ALL. */
+/** A rolling restart with records in flight. R=3, minIsr=2, acks ALL. */
 class ControlledShutdownTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 3;
@@ -29,8 +29,8 @@ class ControlledShutdownTest {
     @TempDir
     Path root;
 
-    // C-06, F06: when the close comes back, others lead, and no ISR has the broker. It comes back as what it was. The
-    // controller is among the closed ones: it hands over what it leads before it leaves its office.
+    // C-06, F06: when close returns, the broker leads nothing and is in no ISR, and it restarts with intact logs. The
+    // controller transfers its leaderships before it resigns.
     @Test
     void shouldHandOverEverythingBeforeTheRegistrationEnds()
             throws ExecutionException, InterruptedException, TimeoutException {
@@ -43,7 +43,7 @@ class ControlledShutdownTest {
                 Producer producer = client.producer();
                 for (int broker = 1; broker <= 3; broker++) {
                     send(producer, sent, RECORDS * broker);
-                    long life = incarnation(cluster, broker);
+                    long incarnation = incarnation(cluster, broker);
                     cluster.close(broker);
 
                     for (PartitionState state : cluster.states(TOPIC).values()) {
@@ -52,7 +52,7 @@ class ControlledShutdownTest {
                         assertEquals(-1, state.isrIncarnation(broker), "in the ISR: state=" + state);
                     }
                     cluster.start(broker);
-                    assertTrue(intactSince(cluster, broker) <= life, "the stop left no proof of being clean");
+                    assertTrue(intactSince(cluster, broker) <= incarnation, "the stop left no proof of being clean");
                     Cluster.await("whole again", () -> isWhole(cluster));
                 }
                 for (CompletableFuture<RecordPosition> future : sent) {

@@ -16,9 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the threads of the lanes allocate for a record on its whole way: from the socket into the leader's log, to both
- * followers by their fetches, the high watermark, the acknowledgement. Real sockets and threads; the client's own
- * garbage does not count.
+ * Measures the lane threads' allocation per record, from the produce request through replication to the
+ * acknowledgement. Uses real sockets and threads, and excludes the client.
  */
 class DataPathAllocationTest {
     private static final int WARM_UP = 150_000;
@@ -29,7 +28,7 @@ class DataPathAllocationTest {
 
     private static final int WARM_UP_ROUNDS = 10_000;
     private static final int ROUNDS = 5_000;
-    /** One object of Netty's for each write, as it makes on threads of other kinds, would be 320 bytes. */
+    /** Without Netty's object recycling, the writes would allocate 320 bytes. */
     private static final double ROUND_BYTES_MAX = 64;
 
     @TempDir
@@ -56,8 +55,7 @@ class DataPathAllocationTest {
         }
     }
 
-    // R=3, one record at a time: it wakes the parked fetches of both followers and the parked read of a consumer, and
-    // each of the three is answered and comes again.
+    // R=3, one record at a time: each completes the parked fetches of two followers and a consumer.
     @Test
     void shouldAllocateNothingForAFetch() {
         try (Cluster cluster = new Cluster(root)) {

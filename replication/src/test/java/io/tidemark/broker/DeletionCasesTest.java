@@ -83,7 +83,8 @@ class DeletionCasesTest {
             deletion.join();
             assertTrue(isGone(client));
             Cluster.await(
-                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+                    "space freed",
+                    () -> directories(1).isEmpty() && directories(2).isEmpty());
 
             cluster.start(3);
 
@@ -111,12 +112,12 @@ class DeletionCasesTest {
 
             assertEquals(List.of("others"), client.admin().listTopics());
             Cluster.await(
-                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+                    "space freed",
+                    () -> directories(1).isEmpty() && directories(2).isEmpty());
         }
     }
 
-    // CP-03 d: the controller dies in the middle. Whatever the client is told, the topic is whole or gone, and a
-    // deletion by the next controller ends it.
+    // CP-03 d: whatever the client sees, the topic is intact or deleted, and a retry on the next controller succeeds.
     @Test
     void shouldEndTheDeletionWhenTheControllerDiesDuringIt() {
         cluster.startAll(3);
@@ -138,7 +139,7 @@ class DeletionCasesTest {
                     try {
                         client.admin().deleteTopic("orders");
                     } catch (TidemarkException goneOrNotYet) {
-                        // Looked at below.
+                        // Checked below.
                     }
                     return isGone(client);
                 });
@@ -152,10 +153,10 @@ class DeletionCasesTest {
         }
     }
 
-    // CP-05: many topics whose small files were just written are deleted, and some are created anew at once. All space
-    // comes back, and nothing of the new ones is touched.
+    // CP-05: many freshly written topics are deleted and some are recreated immediately. All space is freed, and the
+    // new topics are intact.
     @Test
-    void shouldGiveAllSpaceBackWhenManyTopicsAreDeleted() {
+    void shouldFreeAllSpaceWhenManyTopicsAreDeleted() {
         cluster.start(1);
         try (Client client = Client.connect(cluster.addresses())) {
             for (int i = 0; i < 30; i++) {

@@ -15,10 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Processes die while their sessions have ten minutes left to live: whatever happens in time here happens because the
- * others found them dead.
- */
+/** Brokers crash with ten minutes left in their sessions, so only failure detection can cause a failover. */
 class EarlyFailoverTest {
     private static final String TOPIC = "orders";
     private static final Duration TTL = Duration.ofMinutes(10);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Brokers die while thousands of records are under way. R=3, minIsr=2, acks ALL, idempotent. */
+/** Brokers crash with thousands of records in flight. R=3, minIsr=2, acks ALL, idempotent. */
 class FailoverTest {
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 2;
@@ -33,7 +33,6 @@ class FailoverTest {
     @TempDir
     Path root;
 
-    /** Who dies. */
     enum Victim {
         LEADER,
         FOLLOWER,

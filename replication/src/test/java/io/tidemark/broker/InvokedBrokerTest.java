@@ -32,16 +32,16 @@ class InvokedBrokerTest {
                 .build();
     }
 
-    /** Runs the broker until something is done, as a host does beside its own work. */
+    /** Invokes the broker until the future completes. */
     private static <T> T invokeUntil(Broker broker, CompletableFuture<T> future) {
-        Cluster.await("the host's broker answers", () -> {
+        Cluster.await("the host's broker replies", () -> {
             broker.invoke();
             return future.isDone();
         });
         return future.join();
     }
 
-    // The host's thread runs three lanes and the conductor; only what waits for the disk has threads.
+    // The host thread runs three lanes and the conductor; only disk I/O has its own threads.
     @Test
     void shouldServeWhileItsHostInvokesIt() {
         try (Broker broker = Broker.start(config(3))) {
@@ -72,9 +72,9 @@ class InvokedBrokerTest {
         }
     }
 
-    // The host's thread is interrupted, which is no word to the broker: it serves on, and the interrupt stays.
+    // The broker ignores the interrupt and preserves the flag.
     @Test
-    void shouldServeOnWhenItsHostIsInterrupted() {
+    void shouldKeepServingWhenItsHostIsInterrupted() {
         try (Broker broker = Broker.start(config(1))) {
             Thread.currentThread().interrupt();
             broker.invoke();
@@ -105,9 +105,9 @@ class InvokedBrokerTest {
         }
     }
 
-    // What was stored is there when the next broker starts on the folder: the close was a clean one.
+    // The shutdown is clean: the next broker on this directory finds the records.
     @Test
-    void shouldCloseInGoodOrderByTheThreadThatStartedIt() {
+    void shouldCloseCleanlyOnTheThreadThatStartedIt() {
         Broker broker = Broker.start(config(1));
         IllegalStateException rejected = CompletableFuture.supplyAsync(
                         () -> assertThrows(IllegalStateException.class, broker::close))
@@ -120,9 +120,8 @@ class InvokedBrokerTest {
         }
     }
 
-    // Who has a broker with threads of its own and invokes it is told what to set.
     @Test
-    void shouldRejectToInvokeABrokerWithThreads() {
+    void shouldRejectInvokeOnABrokerWithThreads() {
         BrokerConfig dedicated = BrokerConfig.builder()
                 .brokerId(42)
                 .dataDirectory(root.resolve("data"))

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What brokers may leave behind in this process: threads, open files, sockets and mappings. */
+/** Finds leaked threads, open files, sockets and mappings in this process. */
 final class Leftovers {
     private Leftovers() {}
 
@@ -22,7 +22,7 @@ final class Leftovers {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Open files and mappings below a folder. */
+    /** Returns the open files and mappings under a directory. */
     static Set<String> files(Path directory) {
         Set<String> found = new TreeSet<>();
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A single broker whose coordination is kept in a folder of its own. */
+/** A single broker whose coordination store is in a separate directory. */
 class LocalDirectoryTest {
     @TempDir
     Path root;
@@ -34,24 +34,23 @@ class LocalDirectoryTest {
 
     // R=1, closed and started again twice: the cluster, its topics and its records are the same.
     @Test
-    void shouldGoOnAfterARestart() {
-        for (int life = 0; life < 3; life++) {
+    void shouldContinueAfterARestart() {
+        for (int run = 0; run < 3; run++) {
             try (Broker broker = start();
                     Client client = Client.connect(broker.address())) {
-                if (life == 0) {
+                if (run == 0) {
                     client.admin().createTopic("orders", 1, 1);
                 }
                 assertEquals(List.of("orders"), client.admin().listTopics());
                 try (var producer = client.producer()) {
-                    byte[] value = ("life " + life).getBytes(StandardCharsets.UTF_8);
+                    byte[] value = ("run " + run).getBytes(StandardCharsets.UTF_8);
                     assertEquals(
-                            life, producer.send("orders", value, value).join().offset());
+                            run, producer.send("orders", value, value).join().offset());
                 }
             }
         }
     }
 
-    // A second broker cannot share the folder, and is told so.
     @Test
     void shouldRejectADirectoryThatAnotherBrokerHas() {
         try (Broker broker = start()) {

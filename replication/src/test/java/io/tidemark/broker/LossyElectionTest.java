@@ -22,10 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A replica leads that lacks committed records, since the topic would rather lose them than stay offline. R=2,
- * minIsr=1, broker 2 misses five of ten records, and broker 1 never comes back.
- */
+/** Unclean leader election. R=2, minIsr=1; broker 2 misses five of ten records, and broker 1 never returns. */
 @Timeout(120)
 class LossyElectionTest {
     private static final String TOPIC = "orders";
@@ -78,10 +75,10 @@ class LossyElectionTest {
         cluster.start(2);
     }
 
-    // I-17, F51: after the end of the session and the wait, 2 leads, and the record says from where on records are
-    // lost.
+    // I-17, F51: after the session expiry and the election wait, broker 2 leads and the partition state holds the first
+    // lost offset.
     @Test
-    void shouldElectWhoLacksRecordsAndNoteTheLoss() {
+    void shouldElectAnUncleanLeaderAndPersistTheLoss() {
         cluster.start(3);
         cluster.start(1);
         cluster.start(2);
@@ -101,10 +98,10 @@ class LossyElectionTest {
         }
     }
 
-    // I-17: a consumer that had read beyond the cut is told what is lost, and goes on from there when it seeks. One
-    // that reads over the cut from before it is told nothing: nothing that it was given is lost.
+    // I-17: a consumer past the truncation point gets the lost range and continues after a seek. A consumer before it
+    // sees no error.
     @Test
-    void shouldTellConsumersThatHadReadBeyondTheCut() {
+    void shouldNotifyConsumersPastTheTruncationPoint() {
         cluster.start(3);
         cluster.start(1);
         cluster.start(2);
@@ -126,9 +123,9 @@ class LossyElectionTest {
             assertEquals(5, lost.fromOffset());
             assertEquals(10, lost.toOffset());
             assertEquals(
-                    "records that were read are lost, a leader was elected that did not have them: topic=orders,"
-                            + " partition=0, lostFrom=5, position=10; seek to 5 to read what took their place, or to"
-                            + " the end",
+                    "consumed records were lost in an unclean leader election: topic=orders,"
+                            + " partition=0, lostFrom=5, position=10; seek to 5 to read the records that replaced "
+                            + "them," + " or to the end",
                     lost.getMessage());
             ahead.seek(TOPIC, 0, lost.fromOffset());
             List<String> news = List.of("v100", "v101", "v102", "v103", "v104", "v105", "v106");
@@ -151,7 +148,8 @@ class LossyElectionTest {
         return values;
     }
 
-    // H16: the default, said aloud. Whoever alters the topic while it is offline takes the loss.
+    // By default a partition stays offline rather than lose committed records. Enabling unclean election accepts the
+    // loss.
     @Test
     void shouldStayOfflineUntilTheTopicIsAltered() {
         cluster.start(3);

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Threads of brokers end though nobody ordered it, while sessions have ten minutes left to live and are renewed: others
- * take over because the broker itself leaves.
+ * Broker threads exit unexpectedly while the ten-minute session is still renewed, so failover depends on the broker
+ * deregistering itself.
  */
 class LostThreadTest {
     private static final String TOPIC = "orders";

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of the logs of replicas that were moved to other brokers. minIsr=1, acks ALL. */
+/** Log cleanup after a reassignment. minIsr=1, acks ALL. */
 @Timeout(120)
 class MovedReplicaTest {
     private static final String TOPIC = "orders";
@@ -97,7 +97,7 @@ class MovedReplicaTest {
         });
     }
 
-    /** The folders of a broker whose names begin with the topic's, whatever they end with. */
+    /** Returns a broker's directories whose names start with the topic name. */
     private List<String> directories(int id) {
         try (Stream<Path> paths = Files.list(cluster.directory(id))) {
             return paths.map(path -> path.getFileName().toString())
@@ -109,16 +109,17 @@ class MovedReplicaTest {
         }
     }
 
-    // CP-09: 1 and 2 are no replicas any more, and give their space back; 3 stays. A move back begins with nothing, in
-    // the same lives of the brokers, and a topic that is created anew finds no remains.
+    // CP-09: brokers 1 and 2 delete their logs; 3 keeps its own. A move back without a restart, and a recreated topic,
+    // both start from empty logs.
     @Test
-    void shouldGiveTheSpaceBackWhenAReplicaWasMovedAway() {
+    void shouldFreeTheSpaceWhenAReplicaWasMovedAway() {
         cluster.startAll(4);
         try (Client client = create(1, 2, 3)) {
             move(client, 3, 4);
             awaitOn(3, 4);
             Cluster.await(
-                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+                    "space freed",
+                    () -> directories(1).isEmpty() && directories(2).isEmpty());
             assertEquals(List.of("orders-0"), directories(3));
             assertEquals(List.of("orders-0"), directories(4));
 
@@ -126,7 +127,8 @@ class MovedReplicaTest {
             move(client, 1, 2);
             awaitOn(1, 2);
             Cluster.await(
-                    "space freed", () -> directories(3).isEmpty() && directories(4).isEmpty());
+                    "space freed",
+                    () -> directories(3).isEmpty() && directories(4).isEmpty());
             assertEquals(15, read(client, 15));
 
             client.admin().deleteTopic(TOPIC);
@@ -136,11 +138,11 @@ class MovedReplicaTest {
         }
     }
 
-    // CP-09: a move that is given up deletes what it added, and nothing else. Nobody fetches for the added replica.
+    // CP-09: a cancelled move deletes only the added replicas and stops their fetches.
     @Test
     void shouldDeleteOnlyTheNewReplicasWhenCancelled() throws IOException {
         cluster.startAll(4);
-        // It keeps the move from ending: broker 4 cannot make its folder.
+        // Blocks the move: broker 4 cannot create its log directory.
         Files.writeString(cluster.directory(4).resolve("orders-0"), "in the way");
         try (Client client = create(1, 2)) {
             move(client, 3, 4);
@@ -179,10 +181,10 @@ class MovedReplicaTest {
         }
     }
 
-    // A coordination service that was set back to an old backup: its record names other brokers, in a leader epoch that
-    // the log knows. Such a log is set aside, as one that nobody accounts for.
+    // After an old backup is restored, the partition state names other brokers in a leader epoch that the log already
+    // has. The log is quarantined as a stray.
     @Test
-    void shouldSetAsideALogThatKnowsOfALaterTimeThanTheRecord() {
+    void shouldQuarantineALogNewerThanThePartitionState() {
         cluster.startAll(2);
         try (Client client = create(1, 2)) {
             cluster.close(2);

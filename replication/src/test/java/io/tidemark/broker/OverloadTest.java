@@ -78,7 +78,7 @@ class OverloadTest {
         }
     }
 
-    /** Pushes without ever waiting for an answer, as fast as this machine can. */
+    /** Sends at full speed without waiting for replies. */
     private void push(String address) {
         ProducerConfig config = ProducerConfig.builder()
                 .batchBytes(1_000_000)
@@ -108,8 +108,8 @@ class OverloadTest {
         }
     }
 
-    // PL-06: a broker with 64 MiB of heap, and as much beside it, is pushed by 12 clients with 16 MiB each under way.
-    // It lives, it refuses only what may be tried again, it leads all the time, and serves as always when it is over.
+    // PL-06: 12 clients with 16 MiB in flight each overload a broker with 64 MiB of heap and of direct memory. It
+    // returns only retriable errors, keeps its leaderships, and recovers.
     @Test
     void shouldServeNormallyAfterAnOverload() throws IOException {
         Process process = start(root.resolve("broker"));
@@ -124,7 +124,7 @@ class OverloadTest {
                 pushing.add(CompletableFuture.runAsync(() -> push(address), task -> new Thread(task).start()));
             }
             pushing.forEach(CompletableFuture::join);
-            System.out.println("OverloadTest: stored=" + stored + ", refused=" + rejected);
+            System.out.println("OverloadTest: stored=" + stored + ", rejected=" + rejected);
             assertEquals(Set.of(), other);
             assertTrue(stored.get() > 0);
             assertTrue(process.isAlive());

@@ -10,9 +10,9 @@ import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.Transport;
-import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -69,11 +69,10 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         ErrorCode code =
                 ErrorCode.of(reader.helloReply(reply, 0, reply.capacity()).code());
         if (code != ErrorCode.NONE) {
-            throw new AssertionError("hello was refused: code=" + code);
+            throw new AssertionError("hello was rejected: code=" + code);
         }
     }
 
-    /** What a request to create a topic was answered. */
     record Created(ErrorCode code, UUID topicId, String message) {}
 
     Created createTopic(String name, int partitions, int replicationFactor, int minIsr) {
@@ -88,8 +87,8 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
                         List.of())
                 .encode(writer, ++correlationId);
         UnsafeBuffer reply = call();
-        AdminReply answer = AdminReply.decode(reader.adminReply(reply, 0, reply.capacity()));
-        return new Created(answer.code(), answer.topicId(), answer.message());
+        AdminReply decoded = AdminReply.decode(reader.adminReply(reply, 0, reply.capacity()));
+        return new Created(decoded.code(), decoded.topicId(), decoded.message());
     }
 
     long initProducerId() {
@@ -105,7 +104,6 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         return decoder.producerId();
     }
 
-    /** What a produce request was answered. */
     record Produced(ErrorCode code, long baseOffset, String message) {}
 
     Produced produce(UUID topicId, int partition, int acks, DirectBuffer batch) {
@@ -124,7 +122,6 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         return new Produced(ErrorCode.of(decoder.code()), decoder.baseOffset(), decoder.message());
     }
 
-    /** What a read was answered. */
     record Consumed(ErrorCode code, long highWatermark, List<String> values, long nextOffset) {}
 
     Consumed consume(UUID topicId, int partition, long offset) {
@@ -158,7 +155,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         return new Consumed(ErrorCode.of(decoder.code()), decoder.highWatermark(), values, nextOffset);
     }
 
-    /** Sends records as a controller of an epoch would. */
+    /** Sends a partition state as the controller of the given epoch. */
     ErrorCode updateStates(int controller, long epoch, VersionedState versioned, TopicState topic, int partition) {
         byte[] topicJson = MetadataJson.encode(topic);
         byte[] stateJson = MetadataJson.encode(versioned.state());
@@ -210,7 +207,7 @@ final class RawClient implements AutoCloseable, ConnectionHandler {
         long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (!condition.getAsBoolean()) {
             if (isClosed || System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError("no answer: closed=" + isClosed, failure);
+                throw new AssertionError("no reply: closed=" + isClosed, failure);
             }
             transport.park(TimeUnit.MILLISECONDS.toNanos(5));
         }

@@ -32,7 +32,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A partition on brokers 1, 2 and 3 moves to 4, 5 and 6 while records are under way. minIsr=2, acks ALL. */
+/** A partition moves from brokers 1, 2 and 3 to 4, 5 and 6 with records in flight. minIsr=2, acks ALL. */
 class ReassignmentTest {
     private static final String TOPIC = "orders";
     private static final int LOADED = 8_000;
@@ -42,7 +42,7 @@ class ReassignmentTest {
     @TempDir
     Path root;
 
-    // C-04: nothing is lost, repeated or reordered, and producing goes on; what the hand-over costs is printed.
+    // C-04: no record is lost, duplicated or reordered. Prints the longest produce gap.
     @Test
     void shouldMoveALoadedPartitionWhileProducing() throws ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {
@@ -63,7 +63,7 @@ class ReassignmentTest {
                         + TimeUnit.NANOSECONDS.toMillis(load.gapNs.get()) + " ms");
                 assertEquals(4, cluster.state(TOPIC, 0).leader().broker());
                 assertReadInOrder(client, load.sent.size());
-                // The old ones may go, all of them.
+                // The old replicas are no longer needed.
                 cluster.close(1);
                 cluster.close(2);
                 cluster.close(3);
@@ -73,8 +73,8 @@ class ReassignmentTest {
         }
     }
 
-    // C-04, CP-08: one target cannot take its replica; at two thirds of the way a cancel brings everything back, and
-    // the move may be asked for again.
+    // C-04, CP-08: one of three targets cannot create its replica. Cancelling restores the assignment, and the move can
+    // be retried.
     @Test
     void shouldRestoreTheReplicasWhenCancelledHalfWay()
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
@@ -107,9 +107,9 @@ class ReassignmentTest {
         }
     }
 
-    // The two inboxes, written by hand: a move of one replica, then the preferred leader.
+    // An operator writes a reassignment, then a preferred election, to the coordination service.
     @Test
-    void shouldDoWhatAPersonWritesIntoTheInboxes() {
+    void shouldExecuteRequestsWrittenToTheCoordinationService() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(4);
             try (Client client = Client.connect(cluster.addresses())) {
@@ -131,9 +131,9 @@ class ReassignmentTest {
         }
     }
 
-    // L-10: the leader dies and comes back; once it has been there for an interval it leads again, without being asked.
+    // L-10: a restarted preferred leader regains leadership after one rebalance interval.
     @Test
-    void shouldGiveLeadershipBackByItself() {
+    void shouldRestoreThePreferredLeaderAutomatically() {
         try (Cluster cluster = new Cluster(root)) {
             cluster.controller(config -> config.withLeaderRebalanceInterval(Duration.ofSeconds(1)));
             cluster.startAll(3);
@@ -184,7 +184,7 @@ class ReassignmentTest {
         }
     }
 
-    /** One sender that never has more than a window under way. */
+    /** A sender with a bounded number of records in flight. */
     private static final class Load {
         private final Producer producer;
         private final List<CompletableFuture<RecordPosition>> sent = new ArrayList<>();

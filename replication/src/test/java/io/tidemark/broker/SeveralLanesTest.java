@@ -124,7 +124,7 @@ class SeveralLanesTest {
         }
     }
 
-    /** Reads until everything is there that was sent, and a moment longer, for what was stored twice. */
+    /** Reads all expected records, then polls briefly to detect duplicates. */
     private static List<String> readAll(Client client, int expected) {
         List<String> values = new ArrayList<>();
         try (Consumer consumer = client.consumer()) {

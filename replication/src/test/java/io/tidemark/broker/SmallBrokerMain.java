@@ -6,11 +6,11 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** A process of one broker: says where it is, answers each line with a counter of that name, ends with its input. */
+/** A broker process that prints its address, prints the counter named by each input line, and exits at end of input. */
 final class SmallBrokerMain {
     private SmallBrokerMain() {}
 
-    /** Takes the folder of the broker. */
+    /** The argument is the data directory. */
     public static void main(String[] arguments) throws IOException {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         try (Broker broker = Broker.start(BrokerConfig.builder()

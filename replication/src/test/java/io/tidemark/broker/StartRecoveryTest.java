@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What a broker does with logs that were not cleanly closed, before it serves. */
+/** Log recovery at startup after an unclean shutdown. */
 class StartRecoveryTest {
     private static final int PARTITIONS = 12;
 
@@ -84,8 +84,8 @@ class StartRecoveryTest {
         return ("of partition " + partition).getBytes(StandardCharsets.UTF_8);
     }
 
-    // R=1, twelve partitions, the broker is killed and one folder spoiled: the others are recovered by its threads
-    // before it serves, the spoiled one is named, and after a clean stop there is nothing to recover.
+    // R=1, twelve partitions, one corrupt after a crash: the others are recovered before the broker serves, and the
+    // corrupt one is logged. A clean restart then recovers nothing.
     @Test
     void shouldRecoverItsLogsBeforeItServes() throws IOException {
         Broker killed = start();
@@ -107,7 +107,7 @@ class StartRecoveryTest {
                 Client client = Client.connect(broker.address())) {
             String done = text("has recovered its logs");
             assertTrue(done.startsWith("broker 1 has recovered its logs: recovered=11, failed=1, scannedBytes="), done);
-            assertTrue(texts().indexOf(done) < texts().indexOf(text("broker 1 serves")), texts().toString());
+            assertTrue(texts().indexOf(done) < texts().indexOf(text("broker 1 started")), texts().toString());
             String failure = text("cannot recover the log of orders-5");
             assertTrue(failure.contains(spoiled.toString()), failure);
             Set<String> threads = lines.list.stream()
@@ -134,7 +134,7 @@ class StartRecoveryTest {
 
     // Nothing to recover after a clean stop, and no line about it.
     @Test
-    void shouldSayNothingWhenThereIsNothingToRecover() {
+    void shouldLogNothingWhenThereIsNothingToRecover() {
         try (Broker broker = start();
                 Client client = Client.connect(broker.address())) {
             client.admin().createTopic("orders", 2, 1);
@@ -146,7 +146,7 @@ class StartRecoveryTest {
 
     // A thousand logs in ten seconds: a line after each second but the last.
     @Test
-    void shouldTellItsProgressOncePerSecondAtMost() {
+    void shouldReportItsProgressOncePerSecondAtMost() {
         AtomicLong nowNs = new AtomicLong(7);
         StartRecovery recovery = new StartRecovery(3, nowNs::get);
         for (int i = 1; i <= 1000; i++) {
@@ -162,10 +162,12 @@ class StartRecoveryTest {
         List<String> progress =
                 texts().stream().filter(text -> text.contains("done=")).toList();
         assertEquals(9, progress.size(), progress.toString());
-        assertEquals("broker 3 recovers its logs: done=100, total=1000, failed=0, scannedBytes=500", progress.get(0));
-        assertEquals("broker 3 recovers its logs: done=200, total=1000, failed=1, scannedBytes=995", progress.get(1));
         assertEquals(
-                "broker 3 cannot recover the log of orders-150, and leaves it as it is: file is gone, cause=none",
+                "broker 3 is recovering its logs: done=100, total=1000, failed=0, scannedBytes=500", progress.get(0));
+        assertEquals(
+                "broker 3 is recovering its logs: done=200, total=1000, failed=1, scannedBytes=995", progress.get(1));
+        assertEquals(
+                "broker 3 cannot recover the log of orders-150; it is left unchanged: file is gone, cause=none",
                 text("orders-150"));
     }
 }

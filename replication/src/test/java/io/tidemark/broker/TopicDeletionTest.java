@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Deleted topics on real brokers: the records are gone for everybody, and so is their space. */
+/** Topic deletion on real brokers removes the records and frees their space. */
 @Timeout(120)
 class TopicDeletionTest {
     @TempDir
@@ -86,7 +86,7 @@ class TopicDeletionTest {
         return values;
     }
 
-    /** The folders of a broker whose names begin with the topic's, whatever they end with. */
+    /** Returns a broker's directories whose names start with the topic name. */
     private List<String> directories(int id) {
         try (Stream<Path> paths = Files.list(cluster.directory(id))) {
             return paths.map(path -> path.getFileName().toString())
@@ -98,8 +98,8 @@ class TopicDeletionTest {
         }
     }
 
-    // CP-03 a, D-14: R=3, a broker is down while the topic is deleted and created anew. When it is back it serves no
-    // old byte, and the old space is freed on all three.
+    // CP-03 a, D-14: R=3, a broker is down while the topic is deleted and recreated. It serves no old data afterwards,
+    // and all three free the old space.
     @Test
     void shouldServeNoOldByteWhenABrokerReturnsAfterADeletion() throws Exception {
         cluster.startAll(3);
@@ -115,7 +115,8 @@ class TopicDeletionTest {
 
             assertTrue(cluster.read(MetadataKeys.tombstone(old)).isPresent());
             Cluster.await(
-                    "space freed", () -> directories(1).isEmpty() && directories(2).isEmpty());
+                    "space freed",
+                    () -> directories(1).isEmpty() && directories(2).isEmpty());
             assertEquals(List.of("orders-0", "orders-1"), directories(3));
             cluster.start(3);
             Cluster.await("space freed on the third", () -> directories(3).isEmpty());
@@ -162,15 +163,17 @@ class TopicDeletionTest {
             }
             assertEquals(List.of("new-1"), read(client, 1));
             Cluster.await("old space freed", () -> directories(3).equals(List.of("orders-1")));
-            String id = Files.readString(cluster.directory(3).resolve("orders-1").resolve("partition.metadata"));
-            assertEquals(Files.readString(cluster.directory(1).resolve("orders-1").resolve("partition.metadata")), id);
+            String id =
+                    Files.readString(cluster.directory(3).resolve("orders-1").resolve("partition.metadata"));
+            assertEquals(
+                    Files.readString(cluster.directory(1).resolve("orders-1").resolve("partition.metadata")), id);
             assertNotEquals(old, client.admin().describeTopic("orders").topicId());
         }
     }
 
     // C-03: deleted and created again and again, without a pause between.
     @Test
-    void shouldCreateATopicAgainAtOnceAgainAndAgain() throws Exception {
+    void shouldRecreateATopicRepeatedly() throws Exception {
         cluster.startAll(3);
         try (Client client = client()) {
             for (int round = 0; round < 5; round++) {
@@ -187,8 +190,8 @@ class TopicDeletionTest {
         }
     }
 
-    // CO-14: the leader loses its session, and the topic is deleted and created anew. From the end of its lease on it
-    // acknowledges nothing; when it is back, the old topic is unknown to it, whatever a client still connected sends.
+    // CO-14: the leader loses its session and the topic is recreated. It acknowledges nothing after its lease expires,
+    // and rejects the old topic after it rejoins.
     @Test
     void shouldAcknowledgeNothingForATopicThatWasDeletedBehindTheLeader() throws Exception {
         cluster.startAll(3);
@@ -200,7 +203,7 @@ class TopicDeletionTest {
                 assertEquals(ErrorCode.NONE, produce(raw, old).code());
                 cluster.store().faults().partition(cluster.clientOf(leader));
                 Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
-                // Its lease ended before anybody else could be elected.
+                // Its lease expired before another leader could be elected.
                 assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
                 client.admin().deleteTopic("orders");
                 assertNotEquals(ErrorCode.NONE, produce(raw, old).code());
@@ -208,8 +211,8 @@ class TopicDeletionTest {
                 cluster.store().faults().heal(cluster.clientOf(leader));
                 Cluster.await("space freed", () -> directories(leader).isEmpty());
 
-                UUID anew = create(client.admin(), 1);
-                assertNotEquals(old, anew);
+                UUID recreated = create(client.admin(), 1);
+                assertNotEquals(old, recreated);
                 assertEquals(ErrorCode.UNKNOWN_TOPIC, produce(raw, old).code());
             }
             send(client, "new-1");
@@ -226,9 +229,9 @@ class TopicDeletionTest {
         return client.produce(topicId, 0, -1, new UnsafeBuffer(bytes));
     }
 
-    // What clients that go on see: the topic is unknown, within seconds and not at the end of the delivery timeout.
+    // Clients see an unknown topic within seconds, not after the delivery timeout.
     @Test
-    void shouldTellProducersAndConsumersThatTheTopicIsGone() throws Exception {
+    void shouldNotifyProducersAndConsumersThatTheTopicIsGone() throws Exception {
         cluster.startAll(3);
         try (Client client = client();
                 Producer producer = client.producer();
@@ -253,9 +256,9 @@ class TopicDeletionTest {
         }
     }
 
-    // A folder that no record and no tombstone accounts for is kept out of the way, and not deleted; its name is free.
+    // A log with neither a partition state nor a tombstone is quarantined, not deleted, and its name can be reused.
     @Test
-    void shouldSetAsideWhatNobodyAccountsFor() throws Exception {
+    void shouldQuarantineAStrayLog() throws Exception {
         cluster.start(1);
         cluster.close(1);
         Path stray = Files.createDirectories(cluster.directory(1).resolve("orders-0"));
@@ -265,9 +268,11 @@ class TopicDeletionTest {
         cluster.start(1);
 
         Cluster.await(
-                "set aside", () -> directories(1).size() == 1 && directories(1).get(0).endsWith("-stray"));
+                "set aside",
+                () -> directories(1).size() == 1 && directories(1).get(0).endsWith("-stray"));
         assertEquals(
                 "kept",
-                Files.readString(cluster.directory(1).resolve(directories(1).get(0)).resolve("witness")));
+                Files.readString(
+                        cluster.directory(1).resolve(directories(1).get(0)).resolve("witness")));
     }
 }

@@ -13,13 +13,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A process whose class path has no codec library: runs a broker and says where, reads the address of another broker
- * from its input, and says what its consumer and its producer hear there.
+ * A process without codec libraries. Runs a broker and prints its address, then reads another broker's address and
+ * prints the results of consuming from and producing to it.
  */
 final class WithoutCodecsMain {
     private WithoutCodecsMain() {}
 
-    /** Takes the folder of the broker. */
+    /** The argument is the data directory. */
     public static void main(String[] arguments) throws IOException {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         try (Broker broker = Broker.start(BrokerConfig.builder()

@@ -62,9 +62,9 @@ class FrameAssemblerTest {
         streamLength = 24;
     }
 
-    // Every way to cut a stream gives the same frames, whether the reader pauses or not.
+    // Any fragmentation yields the same frames, with or without pauses.
     @Test
-    void shouldCutTheSameFramesWhateverTheFragments() {
+    void shouldAssembleTheSameFramesWhateverTheFragments() {
         for (long seed = 1; seed <= 300; seed++) {
             System.out.println("FrameAssemblerTest seed=" + seed + "; replay: run this method with only this seed");
             SplittableRandom random = new SplittableRandom(seed);
@@ -104,7 +104,7 @@ class FrameAssemblerTest {
         }
     }
 
-    // The limit itself is accepted; one more is refused as soon as the length is there, before any memory is taken.
+    // One byte over the limit is rejected as soon as the length arrives, before any allocation.
     @Test
     void shouldEnforceTheFrameLimitBeforeTheFrameIsThere() {
         put(1, 8, FRAME_LENGTH_MAX - 4 - 8, new SplittableRandom(1));
@@ -114,12 +114,12 @@ class FrameAssemblerTest {
         putLengths(FRAME_LENGTH_MAX + 1, 8);
         WireFormatException whole = assertThrows(WireFormatException.class, () -> assembler.onBytes(stream, 0, 4));
         assertEquals(
-                "frame length out of range: frameLength=65537, allowed=12..65536; the peer does not speak this"
-                        + " protocol or sent too much at once",
+                "frame length out of range: frameLength=65537, allowed=12..65536; the peer uses "
+                        + "another protocol or sent an oversized frame",
                 whole.getMessage());
     }
 
-    // A length that is cut by the end of a read is checked like any other.
+    // A length field that spans two reads is validated too.
     @Test
     void shouldRejectBadLengthsInFragments() {
         putLengths(-1, 8);

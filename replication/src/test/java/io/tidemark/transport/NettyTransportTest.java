@@ -117,9 +117,9 @@ class NettyTransportTest {
         assertEquals(0, client.payloads.get(0).length);
     }
 
-    // Closing is heard on both sides, once, with no cause.
+    // Each side is notified once, with no cause.
     @Test
-    void shouldTellBothSidesOfAClose() {
+    void shouldNotifyBothSidesOfAClose() {
         Connection connection = connect();
         connection.close();
         until(() -> client.isClosed() && accepted.get(0).isClosed());
@@ -133,9 +133,9 @@ class NettyTransportTest {
         connection.flush();
     }
 
-    // Nobody listens: the handler hears that it was refused, and nothing else.
+    // The handler receives only the close, with a ConnectionRefusedException.
     @Test
-    void shouldShowARefusedConnection() throws IOException {
+    void shouldReportARefusedConnection() throws IOException {
         int port;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = socket.getLocalPort();
@@ -149,7 +149,7 @@ class NettyTransportTest {
 
     // An unknown host fails through the handler, not by an exception.
     @Test
-    void shouldShowAnUnknownHost() {
+    void shouldReportAnUnknownHost() {
         transport.connect("no such host", 1, TIMEOUT_NS, client);
         until(client::isClosed);
         assertTrue(String.valueOf(client.cause).contains("cannot connect: address=no such host:1, cause=unknown host"));
@@ -166,7 +166,7 @@ class NettyTransportTest {
         assertTrue(text.endsWith("; port in use: stop the process that listens there, or give another port"), text);
     }
 
-    // Bytes that are no frame close the connection with the reason.
+    // Malformed bytes close the connection with a cause.
     @Test
     void shouldCloseAConnectionThatSendsNoFrames() throws IOException {
         int port = listen();
@@ -180,7 +180,7 @@ class NettyTransportTest {
         }
     }
 
-    // A frame at the limit goes through; one past it is refused before anything is sent.
+    // A frame at the limit is sent; a larger one is rejected before anything is written.
     @Test
     void shouldEnforceTheFrameLimitWhenSending() {
         Connection connection = connect();
@@ -220,9 +220,9 @@ class NettyTransportTest {
         assertTrue(client.events.contains("writable"), () -> "events=" + client.events);
     }
 
-    // While reading is off no frame is handed over, not even those that are there already.
+    // Frames that were already read are held back too.
     @Test
-    void shouldHandOverNothingWhileReadingIsOff() {
+    void shouldDeliverNothingWhileReadingIsOff() {
         Connection connection = connect();
         RecordingHandler peer = accepted.get(0);
         List<Integer> seen = new ArrayList<>();
@@ -294,7 +294,7 @@ class NettyTransportTest {
         assertTrue(longestNs < TIMEOUT_NS / 2, "longestNs=" + longestNs);
     }
 
-    // What a handler throws comes out of the owner's call, since the owner's state may be half changed.
+    // The exception must reach the owner, whose state may be inconsistent.
     @Test
     void shouldThrowWhatAHandlerThrew() {
         connect();
@@ -323,7 +323,7 @@ class NettyTransportTest {
         };
     }
 
-    // A connection goes on at another thread's transport, with the frame that it came with and all that came behind.
+    // The new transport receives the current frame and all later ones.
     @Test
     void shouldHandAConnectionOverToAnotherThread() throws InterruptedException {
         RecordingHandler next = new RecordingHandler() {
@@ -374,9 +374,9 @@ class NettyTransportTest {
         assertEquals(List.of("open", "closed"), next.events);
     }
 
-    // Who takes over is closed already: the peer is not left waiting.
+    // The target transport is already closed; the peer must not be left waiting.
     @Test
-    void shouldCloseAConnectionThatNobodyTakesOver() {
+    void shouldCloseAConnectionHandedToAClosedTransport() {
         NettyTransport gone = new NettyTransport("gone", FRAME_LENGTH_MAX);
         gone.close();
         RecordingHandler first = handingOver(gone, new RecordingHandler());
@@ -388,7 +388,6 @@ class NettyTransportTest {
         until(() -> client.isClosed() && first.isClosed());
     }
 
-    // Another thread must not touch it.
     @Test
     void shouldRejectAnotherThread() throws InterruptedException {
         List<Throwable> thrown = new ArrayList<>();

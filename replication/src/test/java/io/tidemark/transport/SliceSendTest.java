@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Slices of a real log as payloads: the right bytes arrive, and every lease is given back exactly when it may be. */
+/** Log slices as payloads: the bytes arrive intact, and each lease is released once it is no longer needed. */
 class SliceSendTest {
     private static final int FRAME_LENGTH_MAX = 8 << 20;
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(20);
@@ -131,9 +131,9 @@ class SliceSendTest {
         assertEquals(0, mappings());
     }
 
-    // The connection breaks while bytes wait: the leases come back.
+    // The connection breaks with unwritten bytes.
     @Test
-    void shouldGiveLeasesBackWhenTheConnectionCloses() {
+    void shouldReleaseLeasesWhenTheConnectionCloses() {
         final Log log = openLog();
         server.connection().setReading(false);
         sendAll(log);
@@ -144,9 +144,9 @@ class SliceSendTest {
         assertEquals(0, mappings());
     }
 
-    // Sent too much, or on a closed connection: nothing goes out, and the leases come back all the same.
+    // An oversized frame, and a send on a closed connection.
     @Test
-    void shouldGiveLeasesBackWhenNothingIsSent() {
+    void shouldReleaseLeasesWhenNothingIsSent() {
         final Log log = openLog();
         final LogSlice[] slices = new LogSlice[BATCHES];
         for (int i = 0; i < BATCHES; i++) {

@@ -47,7 +47,6 @@ class MessageShapeTest {
         return new MessageShape(element.getAttribute("name"), blockLength, groups, data);
     }
 
-    // The table by which received bytes are checked is the schema itself.
     @Test
     void shouldHaveTheShapesOfTheSchema() throws Exception {
         List<MessageShape> shapes = new ArrayList<>();
@@ -130,7 +129,7 @@ class MessageShapeTest {
         }
     }
 
-    // F10: of a later version messages may have more than is known here, which is passed over.
+    // F10: unknown trailing fields are skipped.
     @Test
     void shouldReadMessagesOfALaterVersion() throws Exception {
         for (long seed = 1; seed <= 200; seed++) {
@@ -159,7 +158,7 @@ class MessageShapeTest {
         assertEquals("bé", topics.next().name());
     }
 
-    // A later version has all that this one has; a message that has less is none of any version.
+    // Later versions only add fields, so a shorter block is invalid.
     @Test
     void shouldRejectALaterVersionThatLacksFields() {
         MessageWriter writer = new MessageWriter();
@@ -167,14 +166,14 @@ class MessageShapeTest {
         writer.buffer().putShort(0, (short) 31, BYTE_ORDER);
         writer.buffer().putShort(6, (short) 1, BYTE_ORDER);
         assertEquals(
-                "message header does not fit: message=OffsetsRequest, field=blockLength, value=31, expected=32",
+                "invalid message header: message=OffsetsRequest, field=blockLength, value=31, expected=32",
                 assertThrows(
                                 WireFormatException.class,
                                 () -> new MessageReader().offsetsRequest(writer.buffer(), 0, writer.length()))
                         .getMessage());
     }
 
-    // Cut, or with bytes changed, a message is refused or still ends inside its frame; nothing else is thrown.
+    // A truncated or mutated message is either rejected or decodes within its frame.
     @Test
     void shouldNeverReadOutsideTheFrameWhateverTheBytes() throws Exception {
         int rejected = 0;
@@ -199,10 +198,9 @@ class MessageShapeTest {
                 assertTrue(String.valueOf(e.getMessage()).contains("field="), "seed=" + seed + ", " + e);
             }
         }
-        assertTrue(rejected > 500, "refused=" + rejected);
+        assertTrue(rejected > 500, "rejected=" + rejected);
     }
 
-    // The texts name message and field.
     @Test
     void shouldNameMessageAndField() {
         MessageWriter writer = new MessageWriter();
@@ -212,21 +210,20 @@ class MessageShapeTest {
         writer.buffer().putShort(8 + 32 + 2, (short) 1000, BYTE_ORDER);
         int length = 8 + 32 + 4 + 44 + 4;
         assertEquals(
-                "message reaches beyond its frame: message=FetchRequest, field=partitions.numInGroup=1000,"
+                "message extends beyond its frame: message=FetchRequest, field=partitions.numInGroup=1000,"
                         + " neededBytes=44000, bytesLeft=48",
                 assertThrows(WireFormatException.class, () -> reader.fetchRequest(writer.buffer(), 0, length))
                         .getMessage());
         writer.hello();
         writer.buffer().putShort(4, (short) 7, BYTE_ORDER);
         assertEquals(
-                "message header does not fit: message=Hello, field=schemaId, value=7, expected=901",
+                "invalid message header: message=Hello, field=schemaId, value=7, expected=901",
                 assertThrows(WireFormatException.class, () -> reader.hello(writer.buffer(), 0, writer.length()))
                         .getMessage());
         assertThrows(WireFormatException.class, () -> reader.hello(new UnsafeBuffer(new byte[7]), 0, 7));
         assertThrows(WireFormatException.class, () -> Role.of(4));
     }
 
-    // What one side writes the other side reads.
     @Test
     void shouldReadWhatWasWritten() {
         MessageWriter writer = new MessageWriter();

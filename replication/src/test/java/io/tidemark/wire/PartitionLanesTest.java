@@ -17,9 +17,8 @@ class PartitionLanesTest {
         assertEquals("301223013012", lanes(-1, Long.MIN_VALUE, 12, 4));
     }
 
-    // As many partitions in a row as there are lanes have a lane each.
     @Test
-    void shouldGivePartitionsInARowLanesOfTheirOwn() {
+    void shouldPutConsecutivePartitionsOnDifferentLanes() {
         SplittableRandom random = seeded();
         for (int lanes = 1; lanes <= PartitionLanes.LANES_MAX; lanes++) {
             long high = random.nextLong();

@@ -175,7 +175,8 @@ class ClusterCommandsTest {
         assertOneLine(on("topic", "add-partitions", "placed", "--total", "2"), "partitions cannot be removed");
         assertOneLine(on("topic", "add-partitions", "absent", "--total", "2"), "unknown topic: topic=absent");
         assertOneLine(on("topic", "create", "far", "--assignment", "1,9"), "runningBrokers=[1]");
-        assertOneLine(on("topic", "create", "far", "--assignment", "1", "--partitions", "2"), "leave the number out");
+        assertOneLine(
+                on("topic", "create", "far", "--assignment", "1", "--partitions", "2"), "omit the partition count");
         CommandRun broken = on("topic", "create", "far", "--assignment", "1:x");
         assertEquals(2, broken.exitCode(), broken.describe());
         assertTrue(broken.err().contains("'1:x' is not a valid assignment"), broken.describe());
@@ -318,7 +319,7 @@ class ClusterCommandsTest {
         CommandRun run = broker(root.resolve("broker-1"), "local:");
 
         assertOneLine(run, root.resolve("broker-1").toString());
-        assertTrue(run.err().contains("folderBrokerId=1, brokerId=2; start broker 1 with it"), run.describe());
+        assertTrue(run.err().contains("directoryBrokerId=1, brokerId=2; start broker 1 with it"), run.describe());
     }
 
     private static CommandRun broker(Path data, String coordination, String... more) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RenewedWatches {
     /** Bounds how long a change can go unnoticed. */
-    static final long LIFE_NS = TimeUnit.MINUTES.toNanos(5);
+    static final long RENEWAL_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final Coordination client;
     private final List<Renewed> open = new CopyOnWriteArrayList<>();
@@ -66,9 +66,9 @@ final class RenewedWatches {
         private void tick(long nowNs) {
             if (!isTimed) {
                 isTimed = true;
-                dueNs = nowNs + LIFE_NS;
+                dueNs = nowNs + RENEWAL_INTERVAL_NS;
             } else if (dueNs - nowNs <= 0) {
-                dueNs = nowNs + LIFE_NS;
+                dueNs = nowNs + RENEWAL_INTERVAL_NS;
                 renew();
             }
         }

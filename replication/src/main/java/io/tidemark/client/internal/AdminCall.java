@@ -34,19 +34,19 @@ final class AdminCall extends Call<AdminReply> {
 
     @Override
     @Nullable
-    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
         final HostPort address = view.address(view.cluster().controller());
         if (address == null) {
-            again(ErrorCode.NOT_CONTROLLER, "no controller is known");
+            retry(ErrorCode.NOT_CONTROLLER, "no controller is known");
             metadata.refresh();
             return null;
         }
-        final BrokerConnection link = links.link(address);
-        if (!link.isReady()) {
+        final BrokerConnection connection = connections.connection(address);
+        if (!connection.isReady()) {
             // The controller may have changed.
             metadata.refresh();
         }
-        return link;
+        return connection;
     }
 
     @Override
@@ -65,13 +65,13 @@ final class AdminCall extends Call<AdminReply> {
             unresolved.decrementAndGet();
         }
         if (code == ErrorCode.NONE || (code == doneBefore && outcomeUnknown())) {
-            answer(new AdminReply(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
+            complete(new AdminReply(ErrorCode.NONE, reply.topicId(), reply.results(), reply.message()));
         } else if (code == ErrorCode.UNKNOWN_TOPIC) {
             // The controller's topic list is authoritative.
             fail(new UnknownTopicException(message));
         } else if (code.retriable()) {
             metadata.refresh();
-            again(code, code + ": " + message);
+            retry(code, code + ": " + message);
         } else {
             fail(new TidemarkException(code, message, null));
         }

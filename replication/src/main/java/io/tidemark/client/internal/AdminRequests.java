@@ -1,6 +1,5 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.client.Admin;
 import io.tidemark.client.NewTopic;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
@@ -12,7 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Converts {@link Admin} arguments to wire commands. */
+/** Converts {@code Admin} arguments to wire commands. */
 final class AdminRequests {
     static final int ALL_PARTITIONS = -1;
 

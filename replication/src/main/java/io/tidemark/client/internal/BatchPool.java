@@ -77,7 +77,7 @@ final class BatchPool {
         return waiters.get() > 0;
     }
 
-    void giveBack(ProducerBatch batch) {
+    void recycle(ProducerBatch batch) {
         lock.lock();
         try {
             if (closed) {

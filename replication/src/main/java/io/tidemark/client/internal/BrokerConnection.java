@@ -171,25 +171,25 @@ final class BrokerConnection implements ConnectionHandler {
     }
 
     /** Closes the connection and fails its requests. */
-    void drop(String why) {
+    void drop(String reason) {
         final Connection current = connection;
-        lost(why);
+        lost(reason);
         if (current != null) {
             current.close();
         }
     }
 
-    private void lost(String why) {
+    private void lost(String reason) {
         connection = null;
         state = State.IDLE;
         dirty = false;
-        lastFailure = why;
+        lastFailure = reason;
         paused = true;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
         pauseNs = Math.min(PAUSE_MAX_NS, 2 * pauseNs);
         final List<Waiting> orphans = new ArrayList<>(waiting.values());
         waiting.clear();
-        orphans.forEach(orphan -> orphan.handler.onLost(why + ": broker=" + address));
+        orphans.forEach(orphan -> orphan.handler.onLost(reason + ": broker=" + address));
     }
 
     @Override
@@ -215,7 +215,7 @@ final class BrokerConnection implements ConnectionHandler {
             return;
         }
         if (state == State.CONNECTING) {
-            onGreeting(frame);
+            onHandshake(frame);
             return;
         }
         if (frame.headerLength() < CORRELATION_ID_INDEX + Long.BYTES) {
@@ -229,10 +229,10 @@ final class BrokerConnection implements ConnectionHandler {
         }
     }
 
-    private void onGreeting(Frame frame) {
+    private void onHandshake(Frame frame) {
         if (frame.templateId() != HelloReplyEncoder.TEMPLATE_ID) {
-            throw new WireFormatException(
-                    "first reply is not a handshake: message=HelloReply, field=templateId, value=" + frame.templateId());
+            throw new WireFormatException("first reply is not a handshake: message=HelloReply, field=templateId, value="
+                    + frame.templateId());
         }
         final HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());

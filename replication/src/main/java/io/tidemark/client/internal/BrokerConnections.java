@@ -13,12 +13,12 @@ final class BrokerConnections {
      * Requests in flight at which a connection takes no more reads. Far below the 8,192 at which a broker stops reading
      * a connection, so that waiting reads never hold up other requests.
      */
-    private static final int READS_PER_LINK_MAX = 2048;
+    private static final int READS_PER_CONNECTION_MAX = 2048;
 
     /** How long a bootstrap address may stay silent before the later ones are tried too. */
     private static final long BOOTSTRAP_DELAY_NS = 500_000_000L;
 
-    private final Map<Target, BrokerConnection> links = new LinkedHashMap<>();
+    private final Map<Target, BrokerConnection> connections = new LinkedHashMap<>();
     private final List<HostPort> bootstrap;
     private final Transport transport;
     private final long connectTimeoutNs;
@@ -37,28 +37,28 @@ final class BrokerConnections {
     }
 
     /** Returns or creates the connection for requests that name no partition. */
-    BrokerConnection link(HostPort address) {
-        return link(address, 0);
+    BrokerConnection connection(HostPort address) {
+        return connection(address, 0);
     }
 
     /** Returns or creates the connection to a lane. */
-    BrokerConnection link(HostPort address, int lane) {
-        return link(address, lane, 0);
+    BrokerConnection connection(HostPort address, int lane) {
+        return connection(address, lane, 0);
     }
 
-    private BrokerConnection link(HostPort address, int lane, int index) {
-        return links.computeIfAbsent(
+    private BrokerConnection connection(HostPort address, int lane, int index) {
+        return connections.computeIfAbsent(
                 new Target(address, lane, index),
                 missing -> new BrokerConnection(address, lane, transport, connectTimeoutNs, cluster));
     }
 
     /** Returns the given connection if it has room for a long poll, or else another to the same lane. */
     BrokerConnection withRoomForRead(BrokerConnection first) {
-        BrokerConnection link = first;
-        for (int index = 1; link.requestsInFlight() >= READS_PER_LINK_MAX; index++) {
-            link = link(first.address(), first.lane(), index);
+        BrokerConnection connection = first;
+        for (int index = 1; connection.requestsInFlight() >= READS_PER_CONNECTION_MAX; index++) {
+            connection = connection(first.address(), first.lane(), index);
         }
-        return link;
+        return connection;
     }
 
     ClusterBinding cluster() {
@@ -84,9 +84,9 @@ final class BrokerConnections {
         turn++;
         BrokerConnection ready = null;
         for (int i = 0; i < candidates.size(); i++) {
-            final BrokerConnection link = link(candidates.get(Math.floorMod(turn + i, candidates.size())));
-            if (link.readyOrConnect(nowNs) && ready == null) {
-                ready = link;
+            final BrokerConnection connection = connection(candidates.get(Math.floorMod(turn + i, candidates.size())));
+            if (connection.readyOrConnect(nowNs) && ready == null) {
+                ready = connection;
             }
         }
         return ready;
@@ -99,34 +99,35 @@ final class BrokerConnections {
             tryAllAtNs = Deadlines.after(nowNs, Math.min(BOOTSTRAP_DELAY_NS, connectTimeoutNs / 4));
         }
         for (HostPort address : bootstrap) {
-            final BrokerConnection link = link(address);
-            link.readyOrConnect(nowNs);
-            if (!link.hasFailed() && !Deadlines.passed(nowNs, tryAllAtNs)) {
+            final BrokerConnection connection = connection(address);
+            connection.readyOrConnect(nowNs);
+            if (!connection.hasFailed() && !Deadlines.passed(nowNs, tryAllAtNs)) {
                 return;
             }
         }
     }
 
     void flush() {
-        links.values().forEach(BrokerConnection::flush);
+        connections.values().forEach(BrokerConnection::flush);
     }
 
     void checkDeadlines(long nowNs) {
-        links.values().forEach(link -> link.checkDeadlines(nowNs));
+        connections.values().forEach(connection -> connection.checkDeadlines(nowNs));
     }
 
-    void dropAll(String why) {
-        links.values().forEach(link -> link.drop(why));
+    void dropAll(String reason) {
+        connections.values().forEach(connection -> connection.drop(reason));
     }
 
     /** Returns the address and last failure of each connection, for error messages. */
     String failures() {
         final StringBuilder text = new StringBuilder();
-        links.values()
-                .forEach(link -> text.append(text.isEmpty() ? "" : ", ")
-                        .append(link.address())
+        connections
+                .values()
+                .forEach(connection -> text.append(text.isEmpty() ? "" : ", ")
+                        .append(connection.address())
                         .append(": ")
-                        .append(link.lastFailure()));
+                        .append(connection.lastFailure()));
         return text.toString();
     }
 }

@@ -34,11 +34,11 @@ abstract class Call<T> implements ReplyHandler {
     }
 
     /** Returns the connection to use, or null if none is available yet. */
-    abstract @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs);
+    abstract @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs);
 
     abstract void encode(MessageWriter writer, long correlationId);
 
-    /** Handles the reply by calling {@link #complete}, {@link #again} or {@link #fail}. */
+    /** Handles the reply by calling {@link #complete}, {@link #retry} or {@link #fail}. */
     abstract void decode(MessageReader messages, Frame frame);
 
     /** Returns the result, which the client thread completes. */
@@ -51,7 +51,7 @@ abstract class Call<T> implements ReplyHandler {
         return outcomeUnknown;
     }
 
-    final void answer(T value) {
+    final void complete(T value) {
         result.complete(value);
     }
 
@@ -60,9 +60,9 @@ abstract class Call<T> implements ReplyHandler {
     }
 
     /** Schedules a retry after a backoff. */
-    final void again(ErrorCode code, String why) {
+    final void retry(ErrorCode code, String reason) {
         lastCode = code;
-        lastFailure = why;
+        lastFailure = reason;
         pausing = true;
     }
 
@@ -72,7 +72,7 @@ abstract class Call<T> implements ReplyHandler {
     }
 
     /** Advances the call and returns whether it is complete. */
-    final boolean tick(MetadataSnapshot view, BrokerConnections links, MessageWriter writer, long nowNs) {
+    final boolean tick(MetadataSnapshot view, BrokerConnections connections, MessageWriter writer, long nowNs) {
         if (result.isDone()) {
             return true;
         }
@@ -80,7 +80,7 @@ abstract class Call<T> implements ReplyHandler {
             fail(timedOut(
                     lastCode,
                     what + " timed out: lastFailure=" + lastFailure
-                            + links.cluster().warning()));
+                            + connections.cluster().warning()));
             return true;
         }
         if (pausing) {
@@ -92,14 +92,14 @@ abstract class Call<T> implements ReplyHandler {
         if (asked || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {
             return false;
         }
-        final BrokerConnection link = target(view, links, nowNs);
-        if (link != null && link.readyOrConnect(nowNs)) {
+        final BrokerConnection connection = target(view, connections, nowNs);
+        if (connection != null && connection.readyOrConnect(nowNs)) {
             asked = true;
-            final long correlationId = link.nextCorrelationId();
+            final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);
-            link.request(correlationId, writer, deadlineNs, this);
-        } else if (link != null) {
-            lastFailure = link.address() + ": " + link.lastFailure();
+            connection.request(correlationId, writer, deadlineNs, this);
+        } else if (connection != null) {
+            lastFailure = connection.address() + ": " + connection.lastFailure();
         }
         return false;
     }
@@ -110,8 +110,8 @@ abstract class Call<T> implements ReplyHandler {
     }
 
     @Override
-    public final void onLost(String why) {
+    public final void onLost(String reason) {
         outcomeUnknown = true;
-        again(ErrorCode.REQUEST_TIMED_OUT, why);
+        retry(ErrorCode.REQUEST_TIMED_OUT, reason);
     }
 }

@@ -9,10 +9,10 @@ import java.util.List;
 final class Calls {
     private final List<Call<?>> calls = new ArrayList<>();
     private final MessageWriter writer = new MessageWriter();
-    private final BrokerConnections links;
+    private final BrokerConnections connections;
 
-    Calls(BrokerConnections links) {
-        this.links = links;
+    Calls(BrokerConnections connections) {
+        this.connections = connections;
     }
 
     <C extends Call<?>> C add(C call) {
@@ -27,7 +27,7 @@ final class Calls {
     void tick(MetadataSnapshot view, long nowNs) {
         // A completing call may add others, which first run in the next cycle.
         for (int i = calls.size() - 1; i >= 0; i--) {
-            if (calls.get(i).tick(view, links, writer, nowNs)) {
+            if (calls.get(i).tick(view, connections, writer, nowNs)) {
                 calls.remove(i);
             }
         }

@@ -23,8 +23,6 @@ final class ChunkQueue {
     private long signals;
     private volatile @Nullable TidemarkException ended;
 
-    
-
     /** Returns a buffer of at least this length. Client thread only. */
     UnsafeBuffer buffer(int length) {
         final UnsafeBuffer buffer = free.poll();
@@ -106,17 +104,17 @@ final class ChunkQueue {
     }
 
     /** Closes the queue and ends all waits. Client thread only. */
-    void end(TidemarkException why) {
-        ended = why;
+    void end(TidemarkException reason) {
+        ended = reason;
         chunks.forEach(FetchedChunk::release);
         signal();
     }
 
     /** Throws the exception passed to {@link #end}, if any. */
     void checkOpen() {
-        final TidemarkException why = ended;
-        if (why != null) {
-            throw why;
+        final TidemarkException reason = ended;
+        if (reason != null) {
+            throw reason;
         }
     }
 }

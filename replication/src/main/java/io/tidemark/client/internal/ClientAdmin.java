@@ -21,7 +21,7 @@ import java.util.UUID;
 /** Implements {@link Admin} with calls that run on the client agent. Thread-safe. */
 final class ClientAdmin implements Admin {
     /** Retries on other brokers when a topic is unknown; about one second in total. */
-    private static final int INSIST = 20;
+    private static final int UNKNOWN_TOPIC_RETRIES = 20;
 
     private final ClientAgent.Context context;
 
@@ -169,8 +169,8 @@ final class ClientAdmin implements Admin {
     private List<PartitionOutcome> partitions(
             String what, AdminOperation operation, List<AdminCommand.Target> targets) {
         final AdminCommand command = AdminRequests.partitions(operation, targets, brokerTimeoutMs());
-        final AdminReply answer = change(what, command, ErrorCode.NONE, deadlineNs());
-        return answer.results().stream()
+        final AdminReply reply = change(what, command, ErrorCode.NONE, deadlineNs());
+        return reply.results().stream()
                 .map(result ->
                         new PartitionOutcome(result.topic(), result.partition(), result.code(), result.message()))
                 .toList();
@@ -197,15 +197,16 @@ final class ClientAdmin implements Admin {
         return ask(Set.of(), 0).topics().stream().map(TopicDescription::name).toList();
     }
 
-    private MetadataReplyReader ask(Set<String> topics, int insist) {
-        final MetadataReplyReader reply = context.agent().ask(new MetadataCall(topics, insist, deadlineNs()));
-        context.agent().execute(() -> context.metadata().learn(reply));
+    private MetadataReplyReader ask(Set<String> topics, int unknownTopicRetries) {
+        final MetadataReplyReader reply =
+                context.agent().ask(new MetadataCall(topics, unknownTopicRetries, deadlineNs()));
+        context.agent().execute(() -> context.metadata().update(reply));
         return reply;
     }
 
     @Override
     public TopicDescription describeTopic(String name) {
-        final MetadataReplyReader reply = ask(Set.of(name), INSIST);
+        final MetadataReplyReader reply = ask(Set.of(name), UNKNOWN_TOPIC_RETRIES);
         for (TopicDescription topic : reply.topics()) {
             if (topic.name().equals(name)) {
                 return topic;

@@ -42,7 +42,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     /** State shared by the client's components. Only the client thread may use the connections, metadata and calls. */
     record Context(
             ClientAgent agent,
-            BrokerConnections links,
+            BrokerConnections connections,
             Metadata metadata,
             Calls calls,
             long requestTimeoutNs,
@@ -105,11 +105,16 @@ final class ClientAgent implements Agent, IdleStrategy {
         thread = Thread.currentThread();
         final Transport opened = transports.open(roleName());
         transport = opened;
-        final BrokerConnections links =
+        final BrokerConnections connections =
                 new BrokerConnections(bootstrap, opened, Deadlines.durationNs(config.connectTimeout()), cluster);
         deadlinesAtNs = clocks.nanoClock().nanoTime();
         final Context made = new Context(
-                this, links, new Metadata(), new Calls(links), Deadlines.durationNs(config.requestTimeout()), clocks);
+                this,
+                connections,
+                new Metadata(),
+                new Calls(connections),
+                Deadlines.durationNs(config.requestTimeout()),
+                clocks);
         context = made;
         started.complete(made);
     }
@@ -152,9 +157,9 @@ final class ClientAgent implements Agent, IdleStrategy {
         current.calls.tick(current.metadata.view(), nowNs);
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);
-            current.links.checkDeadlines(nowNs);
+            current.connections.checkDeadlines(nowNs);
         }
-        current.links.flush();
+        current.connections.flush();
         final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
         parkNs = Math.min(idleNs, busy ? PARK_BUSY_NS : PARK_IDLE_NS);
         return work;
@@ -217,19 +222,19 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     @Override
     public void onClose() {
-        final TidemarkException why = whyClosed();
-        ended = why;
+        final TidemarkException reason = whyClosed();
+        ended = reason;
         final Context current = context;
-        started.completeExceptionally(why);
+        started.completeExceptionally(reason);
         if (current != null) {
             drainCommands();
         }
-        consumers.forEach(consumer -> finish(() -> consumer.end(why)));
-        producers.forEach(producer -> finish(() -> producer.end(why)));
-        topicWaits.forEach(wait -> wait.result().completeExceptionally(why));
+        consumers.forEach(consumer -> finish(() -> consumer.end(reason)));
+        producers.forEach(producer -> finish(() -> producer.end(reason)));
+        topicWaits.forEach(wait -> wait.result().completeExceptionally(reason));
         if (current != null) {
-            current.calls.failAll(why);
-            current.links.dropAll("the client is closed");
+            current.calls.failAll(reason);
+            current.connections.dropAll("the client is closed");
         }
         final Transport network = transport;
         if (network != null) {
@@ -303,9 +308,9 @@ final class ClientAgent implements Agent, IdleStrategy {
     }
 
     private void checkOpen() {
-        final TidemarkException why = ended;
-        if (why != null) {
-            throw why;
+        final TidemarkException reason = ended;
+        if (reason != null) {
+            throw reason;
         }
     }
 
@@ -334,9 +339,9 @@ final class ClientAgent implements Agent, IdleStrategy {
             try {
                 return future.get(AWAIT_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                final TidemarkException why = ended;
-                if (why != null && !future.isDone()) {
-                    throw why;
+                final TidemarkException reason = ended;
+                if (reason != null && !future.isDone()) {
+                    throw reason;
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

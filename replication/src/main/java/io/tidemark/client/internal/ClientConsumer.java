@@ -286,9 +286,9 @@ final class ClientConsumer implements Consumer {
     }
 
     /** Closes the consumer; later calls throw the given exception. Client thread only. */
-    void end(TidemarkException why) {
+    void end(TidemarkException reason) {
         fetcher.assign(List.of());
-        chunks.end(why);
+        chunks.end(reason);
     }
 
     /** The record under the cursor. */

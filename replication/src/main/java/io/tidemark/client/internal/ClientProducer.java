@@ -352,8 +352,8 @@ final class ClientProducer implements Producer {
     }
 
     private TidemarkException closedException() {
-        final TidemarkException why = ended;
-        return why != null ? why : new ClientClosedException("the producer is closed");
+        final TidemarkException reason = ended;
+        return reason != null ? reason : new ClientClosedException("the producer is closed");
     }
 
     @Override

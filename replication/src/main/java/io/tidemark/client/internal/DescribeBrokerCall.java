@@ -23,14 +23,14 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
 
     @Override
     @Nullable
-    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
         final HostPort address = view.address(broker);
         if (address == null) {
-            again(ErrorCode.REQUEST_TIMED_OUT, "no live broker has this id: broker=" + broker);
+            retry(ErrorCode.REQUEST_TIMED_OUT, "no live broker has this id: broker=" + broker);
             metadata.refresh();
             return null;
         }
-        return links.link(address);
+        return connections.connection(address);
     }
 
     @Override
@@ -44,17 +44,19 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
                 messages.describeBrokerReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code != ErrorCode.NONE) {
-            again(code, code + ": " + code.text());
+            retry(code, code + ": " + code.text());
         } else if (reply.brokerId() != broker) {
             metadata.refresh();
-            again(ErrorCode.REQUEST_TIMED_OUT, "a different broker replied at this address: broker=" + reply.brokerId());
+            retry(
+                    ErrorCode.REQUEST_TIMED_OUT,
+                    "a different broker replied at this address: broker=" + reply.brokerId());
         } else {
             final Map<String, Long> counters = new TreeMap<>();
             for (DescribeBrokerReplyDecoder.CountersDecoder counter : reply.counters()) {
                 final long value = counter.value();
                 counters.put(counter.name(), value);
             }
-            answer(Collections.unmodifiableMap(counters));
+            complete(Collections.unmodifiableMap(counters));
         }
     }
 }

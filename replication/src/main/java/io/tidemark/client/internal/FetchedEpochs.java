@@ -15,8 +15,6 @@ final class FetchedEpochs {
     private final long[] starts = new long[KEPT];
     private int count;
 
-    
-
     void clear() {
         count = 0;
     }

@@ -86,15 +86,15 @@ final class Fetcher {
 
     private boolean fetch(AssignedPartition partition) {
         final LeaderRoute route = partition.fetchRoute();
-        final BrokerConnection link =
-                route.find(context.metadata().view(), context.links(), partition.topic(), partition.partition());
+        final BrokerConnection connection =
+                route.find(context.metadata().view(), context.connections(), partition.topic(), partition.partition());
         final UUID topicId = route.topicId();
         if (context.metadata().isGone(partition.topic())) {
             context.metadata().refresh();
             stop(
                     partition,
-                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic()
-                            + ", partition=" + partition.partition() + ", position=" + partition.fetchOffset()));
+                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic() + ", partition="
+                            + partition.partition() + ", position=" + partition.fetchOffset()));
             return false;
         }
         if (topicId != null && !partition.isSameTopic(topicId)) {
@@ -110,14 +110,14 @@ final class Fetcher {
                             -1));
             return false;
         }
-        if (link == null || topicId == null || !link.readyOrConnect(nowNs)) {
+        if (connection == null || topicId == null || !connection.readyOrConnect(nowNs)) {
             context.metadata().refresh();
             return false;
         }
-        if (!link.isWritable()) {
+        if (!connection.isWritable()) {
             return false;
         }
-        final long correlationId = link.nextCorrelationId();
+        final long correlationId = connection.nextCorrelationId();
         final boolean resolve = partition.fetchOffset() < 0;
         if (resolve) {
             writer.offsetsRequest()
@@ -139,7 +139,7 @@ final class Fetcher {
                     .lastFetchedEpoch(partition.fetchedEpochs().last());
         }
         final long waitNs = context.requestTimeoutNs() + Deadlines.durationNs(config.fetchMaxWait());
-        link.request(
+        connection.request(
                 correlationId,
                 writer,
                 Deadlines.after(nowNs, waitNs),
@@ -289,9 +289,9 @@ final class Fetcher {
         }
 
         @Override
-        public void onLost(String why) {
+        public void onLost(String reason) {
             if (partition.fetchEnded(generation)) {
-                onError(partition, ErrorCode.REQUEST_TIMED_OUT, why);
+                onError(partition, ErrorCode.REQUEST_TIMED_OUT, reason);
             }
         }
     }

@@ -22,8 +22,8 @@ final class InitProducerIdCall extends Call<InitProducerIdCall.Granted> {
 
     @Override
     @Nullable
-    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
-        return links.any(view, nowNs);
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
+        return connections.any(view, nowNs);
     }
 
     @Override
@@ -40,9 +40,9 @@ final class InitProducerIdCall extends Call<InitProducerIdCall.Granted> {
                 messages.initProducerIdReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
-            answer(new Granted(reply.producerId(), reply.producerEpoch()));
+            complete(new Granted(reply.producerId(), reply.producerEpoch()));
         } else {
-            again(code, code + ": " + reply.message());
+            retry(code, code + ": " + reply.message());
         }
     }
 }

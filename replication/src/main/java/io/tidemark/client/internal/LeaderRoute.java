@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaderRoute {
     private final boolean forReads;
     private @Nullable MetadataSnapshot seen;
-    private @Nullable BrokerConnection link;
+    private @Nullable BrokerConnection connection;
     private @Nullable UUID topicId;
     private int leaderEpoch = -1;
 
@@ -29,10 +29,10 @@ final class LeaderRoute {
 
     /** Returns the connection to the leader, or null if no leader is known. */
     @Nullable
-    BrokerConnection find(MetadataSnapshot view, BrokerConnections links, String topic, int partition) {
+    BrokerConnection find(MetadataSnapshot view, BrokerConnections connections, String topic, int partition) {
         if (view != seen) {
             seen = view;
-            link = null;
+            connection = null;
             final TopicDescription known = view.topic(topic);
             if (known != null && partition < known.partitions().size()) {
                 topicId = known.topicId();
@@ -40,10 +40,10 @@ final class LeaderRoute {
                 leaderEpoch = state.leaderEpoch();
                 final HostPort address = view.address(state.leader());
                 final int lane = view.lane(state.leader(), known.topicId(), partition);
-                link = address == null ? null : links.link(address, lane);
+                connection = address == null ? null : connections.connection(address, lane);
             }
         }
-        return forReads && link != null ? links.withRoomForRead(link) : link;
+        return forReads && connection != null ? connections.withRoomForRead(connection) : connection;
     }
 
     /** Returns the topic id from the last lookup; null until the topic is known. */

@@ -58,7 +58,7 @@ final class Metadata {
         misses.remove(topic);
     }
 
-    void learn(MetadataReplyReader reply) {
+    void update(MetadataReplyReader reply) {
         reply.failures().forEach((topic, code) -> {
             if (code == ErrorCode.UNKNOWN_TOPIC) {
                 misses.merge(topic, 1, Integer::sum);
@@ -79,7 +79,7 @@ final class Metadata {
             if (running.result().isCompletedExceptionally()) {
                 wanted = true;
             } else {
-                learn(running.result().join());
+                update(running.result().join());
             }
         }
         final long ageNs = nowNs - askedAtNs;

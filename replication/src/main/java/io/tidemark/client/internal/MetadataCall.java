@@ -18,18 +18,18 @@ final class MetadataCall extends Call<MetadataReplyReader> {
      * Creates a call.
      *
      * @param topics the topic names; empty for all
-     * @param insist how often to try another broker when a topic is unknown
+     * @param unknownTopicRetries how often to try another broker when a topic is unknown
      */
-    MetadataCall(Collection<String> topics, int insist, long deadlineNs) {
+    MetadataCall(Collection<String> topics, int unknownTopicRetries, long deadlineNs) {
         super("metadata request", deadlineNs);
         this.topics = topics;
-        this.insistLeft = insist;
+        this.insistLeft = unknownTopicRetries;
     }
 
     @Override
     @Nullable
-    BrokerConnection target(MetadataSnapshot view, BrokerConnections links, long nowNs) {
-        return links.any(view, nowNs);
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
+        return connections.any(view, nowNs);
     }
 
     @Override
@@ -44,11 +44,11 @@ final class MetadataCall extends Call<MetadataReplyReader> {
         final MetadataReplyReader reply = MetadataReplyReader.read(messages, frame);
         if (reply.code() == ErrorCode.NONE && !reply.failures().isEmpty() && insistLeft > 0) {
             insistLeft--;
-            again(ErrorCode.UNKNOWN_TOPIC, "not known: topics=" + reply.failures());
+            retry(ErrorCode.UNKNOWN_TOPIC, "not known: topics=" + reply.failures());
         } else if (reply.code() == ErrorCode.NONE) {
-            answer(reply);
+            complete(reply);
         } else {
-            again(reply.code(), reply.code() + ": " + reply.code().text());
+            retry(reply.code(), reply.code() + ": " + reply.code().text());
         }
     }
 }

@@ -120,7 +120,7 @@ final class PartitionQueue {
                 }
             } else if (batch.recordCount() == 0) {
                 open = null;
-                pool.giveBack(batch);
+                pool.recycle(batch);
             }
             return false;
         } finally {

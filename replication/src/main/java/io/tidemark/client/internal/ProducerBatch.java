@@ -186,10 +186,10 @@ final class ProducerBatch {
     }
 
     /** Schedules a retry. {@code stored} is whether the failed attempt may have stored the batch. */
-    void retry(ErrorCode code, String why, boolean stored, long atNs) {
+    void retry(ErrorCode code, String reason, boolean stored, long atNs) {
         state = State.TO_SEND;
         lastCode = code;
-        lastFailure = why;
+        lastFailure = reason;
         maybeStored |= stored;
         retryAtNs = atNs;
     }
@@ -200,9 +200,9 @@ final class ProducerBatch {
         baseOffset = offset;
     }
 
-    void fail(TidemarkException why) {
+    void fail(TidemarkException reason) {
         state = State.DONE;
-        failure = why;
+        failure = reason;
     }
 
     /** Invokes the callbacks. No lock may be held. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerIdentity {
     /** The id and epoch of a producer that has none. */
-    static final InitProducerIdCall.Granted NOBODY = new InitProducerIdCall.Granted(-1, (short) -1);
+    static final InitProducerIdCall.Granted NONE = new InitProducerIdCall.Granted(-1, (short) -1);
 
     private static final long CALL_NS = 10_000_000_000L;
 
@@ -25,8 +25,8 @@ final class ProducerIdentity {
 
     private final boolean idempotent;
     private State state;
-    private InitProducerIdCall.Granted granted = NOBODY;
-    private InitProducerIdCall.Granted previous = NOBODY;
+    private InitProducerIdCall.Granted granted = NONE;
+    private InitProducerIdCall.Granted previous = NONE;
     private @Nullable InitProducerIdCall call;
     private long term;
 
@@ -48,7 +48,7 @@ final class ProducerIdentity {
         return state == State.DRAINING;
     }
 
-    /** Returns the current id and epoch; {@link #NOBODY} without idempotence. */
+    /** Returns the current id and epoch; {@link #NONE} without idempotence. */
     InitProducerIdCall.Granted granted() {
         return granted;
     }
@@ -64,7 +64,7 @@ final class ProducerIdentity {
             return;
         }
         if (newId) {
-            previous = NOBODY;
+            previous = NONE;
         }
         if (state == State.READY) {
             state = State.DRAINING;

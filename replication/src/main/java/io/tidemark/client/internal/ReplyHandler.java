@@ -8,5 +8,5 @@ interface ReplyHandler {
     void onReply(Frame frame);
 
     /** Called when no reply will arrive. The broker may still have processed the request. */
-    void onLost(String why);
+    void onLost(String reason);
 }

@@ -35,7 +35,7 @@ final class Sender {
 
     private final ProducerConfig config;
     private final BatchPool pool;
-    private final BrokerConnections links;
+    private final BrokerConnections connections;
     private final Metadata metadata;
     private final Calls calls;
     private final long requestTimeoutNs;
@@ -60,7 +60,7 @@ final class Sender {
         this.config = config;
         this.pool = pool;
         this.agent = context.agent();
-        this.links = context.links();
+        this.connections = context.connections();
         this.metadata = context.metadata();
         this.calls = context.calls();
         this.requestTimeoutNs = context.requestTimeoutNs();
@@ -138,8 +138,9 @@ final class Sender {
     }
 
     private int send(PartitionQueue queue) {
-        final BrokerConnection link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
-        if (link == null || !link.readyOrConnect(nowNs)) {
+        final BrokerConnection connection =
+                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        if (connection == null || !connection.readyOrConnect(nowNs)) {
             metadata.refresh();
             return 0;
         }
@@ -147,14 +148,14 @@ final class Sender {
         final ArrayDeque<ProducerBatch> window = queue.window();
         for (ProducerBatch batch : window) {
             if (batch.state() == ProducerBatch.State.TO_SEND && maySendAgain(batch)) {
-                if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !link.isWritable()) {
+                if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !connection.isWritable()) {
                     return sent;
                 }
-                send(queue, batch, link);
+                send(queue, batch, connection);
                 sent++;
             }
         }
-        while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && link.isWritable()) {
+        while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && connection.isWritable()) {
             final ProducerBatch batch = queue.take(nowNs - lingerNow());
             if (batch == null) {
                 noteLinger(queue);
@@ -162,7 +163,7 @@ final class Sender {
             }
             stamp(queue, batch);
             window.addLast(batch);
-            send(queue, batch, link);
+            send(queue, batch, connection);
             sent++;
         }
         return sent;
@@ -201,12 +202,12 @@ final class Sender {
         }
     }
 
-    private void send(PartitionQueue queue, ProducerBatch batch, BrokerConnection link) {
+    private void send(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
         final UUID topicId = queue.route().topicId();
         if (topicId == null) {
             throw new IllegalStateException("leader known without topic: topic=" + queue.topic());
         }
-        final long correlationId = link.nextCorrelationId();
+        final long correlationId = connection.nextCorrelationId();
         // Shorter than the client's timeout, so that the broker's timeout reply arrives before the client disconnects.
         final long leftNs = Math.min(requestTimeoutNs / 4 * 3, Deadlines.left(nowNs, batch.deadlineNs()));
         writer.produceRequest()
@@ -219,7 +220,7 @@ final class Sender {
                 .timeoutMs((int) Math.max(1, Math.min(Integer.MAX_VALUE, leftNs / 1_000_000L)));
         final long attempt = batch.markSent();
         final ReplyHandler handler = config.acks() == Acks.NONE ? null : new Attempt(queue, batch, attempt);
-        link.request(
+        connection.request(
                 correlationId,
                 writer,
                 batch.buffer(),
@@ -244,7 +245,7 @@ final class Sender {
                 final boolean isOver = Deadlines.passed(nowNs, batch.deadlineNs())
                         || (isGone && batch.state() == ProducerBatch.State.TO_SEND);
                 if (batch.state() != ProducerBatch.State.DONE && isOver) {
-                    giveUp(queue, batch);
+                    failExpired(queue, batch);
                 }
             }
             work += complete(queue);
@@ -261,19 +262,19 @@ final class Sender {
         return batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
     }
 
-    private void giveUp(PartitionQueue queue, ProducerBatch batch) {
+    private void failExpired(PartitionQueue queue, ProducerBatch batch) {
         final boolean open = isOutcomeUnknown(batch);
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", deliveryTimeout=" + config.deliveryTimeout() + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
-                + links.cluster().warning();
+                + connections.cluster().warning();
         if (!open && metadata.isGone(queue.topic())) {
             batch.fail(new UnknownTopicException("not stored, the topic no longer exists: " + where));
         } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
             batch.fail(new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where));
         } else if (open) {
-            final String why = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no reply in time";
-            batch.fail(new DeliveryTimeoutException("outcome unknown, " + why + ": " + where));
+            final String reason = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no reply in time";
+            batch.fail(new DeliveryTimeoutException("outcome unknown, " + reason + ": " + where));
         } else {
             batch.fail(
                     new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, "not stored in time: " + where, false));
@@ -282,8 +283,11 @@ final class Sender {
     }
 
     private String failureOfRoute(PartitionQueue queue) {
-        final BrokerConnection link = queue.route().find(metadata.view(), links, queue.topic(), queue.partition());
-        return link == null ? "the partition has no live leader" : link.address() + ": " + link.lastFailure();
+        final BrokerConnection connection =
+                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        return connection == null
+                ? "the partition has no live leader"
+                : connection.address() + ": " + connection.lastFailure();
     }
 
     /** A batch that had sequences and is not known to be stored leaves a gap that only a new epoch can close. */
@@ -308,7 +312,7 @@ final class Sender {
         final int count = settled.size();
         for (int i = 0; i < count; i++) {
             settled.get(i).complete(queue.topic(), queue.partition(), agent);
-            pool.giveBack(settled.get(i));
+            pool.recycle(settled.get(i));
         }
         settled.clear();
         queue.completed(records);
@@ -361,7 +365,7 @@ final class Sender {
             case RETRY_NOT_STORED -> retry(batch, code, text, false);
             case RETRY_MAYBE_STORED -> retry(batch, code, text, true);
             case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
-            case REFUSED -> {
+            case REJECTED -> {
                 final String message = "rejected by the broker: topic=" + queue.topic() + ", partition="
                         + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
                 batch.fail(
@@ -439,9 +443,9 @@ final class Sender {
         }
 
         @Override
-        public void onLost(String why) {
+        public void onLost(String reason) {
             if (batch.isAwaiting(attempt)) {
-                batch.retry(ErrorCode.REQUEST_TIMED_OUT, why, true, nowNs);
+                batch.retry(ErrorCode.REQUEST_TIMED_OUT, reason, true, nowNs);
                 metadata.refresh();
             }
         }
@@ -453,7 +457,7 @@ final class Sender {
         RETRY_NOT_STORED,
         RETRY_MAYBE_STORED,
         SEQUENCE,
-        REFUSED;
+        REJECTED;
 
         static ReplyKind of(ErrorCode code) {
             return switch (code) {
@@ -478,7 +482,7 @@ final class Sender {
                         WRONG_CLUSTER,
                         REPLICAS_NOT_READY,
                         NO_CHANGE,
-                        RECORDS_LOST -> REFUSED;
+                        RECORDS_LOST -> REJECTED;
             };
         }
     }

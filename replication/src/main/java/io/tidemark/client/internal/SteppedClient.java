@@ -55,7 +55,7 @@ public final class SteppedClient {
                 .durability(fsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
                 .build();
         return ask(AdminRequests.createTopic(topic, timeoutMs()), ErrorCode.TOPIC_EXISTS)
-                .thenApply(answer -> true);
+                .thenApply(complete -> true);
     }
 
     public CompletableFuture<AdminReply> deleteTopic(String name) {

@@ -57,7 +57,7 @@ public final class TidemarkClient implements Client {
                     Deadlines.after(clocks.nanoClock().nanoTime(), Deadlines.durationNs(config.connectTimeout()));
             final MetadataReplyReader reply = firstMetadata(agent, context, addresses, deadlineNs, config);
             agent.inspect(() -> {
-                context.metadata().learn(reply);
+                context.metadata().update(reply);
                 return true;
             });
             connected = true;
@@ -88,7 +88,7 @@ public final class TidemarkClient implements Client {
             if (e instanceof ClientClosedException || e.getCause() instanceof InterruptedException) {
                 throw e;
             }
-            final String failures = agent.inspect(() -> context.links().failures());
+            final String failures = agent.inspect(() -> context.connections().failures());
             throw new BrokersUnreachableException("no broker replied: addresses=" + addresses + ", connectTimeoutMs="
                     + config.connectTimeout().toMillis() + ", failures=[" + failures
                     + "]; check that brokers are running there"

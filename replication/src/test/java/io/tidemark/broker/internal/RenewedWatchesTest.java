@@ -54,28 +54,28 @@ class RenewedWatchesTest {
     }
 
     @Test
-    void shouldTellWhatTheServiceHasNotTold() {
+    void shouldDeliverChangesThatAWatchMissed() {
         Watch watch = watches.open(DIR, listener);
         assertTrue(watch.ready().toCompletableFuture().isDone());
         watches.tick(5);
         store.faults().holdDeliveries(client);
         create(KEY);
         store.faults().loseDeliveries(client);
-        watches.tick(4 + RenewedWatches.LIFE_NS);
+        watches.tick(4 + RenewedWatches.RENEWAL_INTERVAL_NS);
         assertEquals(List.of(0), snapshots);
 
-        watches.tick(5 + RenewedWatches.LIFE_NS);
+        watches.tick(5 + RenewedWatches.RENEWAL_INTERVAL_NS);
         assertEquals(List.of(0, 1), snapshots);
         create(Key.of("/a/c"));
         assertEquals(List.of(Key.of("/a/c")), changed);
     }
 
     @Test
-    void shouldBeginNoWatchAgainThatWasClosed() {
+    void shouldNotRenewAClosedWatch() {
         Watch watch = watches.open(DIR, listener);
         watches.tick(0);
         watch.close();
-        watches.tick(2 * RenewedWatches.LIFE_NS);
+        watches.tick(2 * RenewedWatches.RENEWAL_INTERVAL_NS);
         create(KEY);
         assertEquals(List.of(0), snapshots);
         assertEquals(List.of(), changed);
@@ -86,7 +86,7 @@ class RenewedWatchesTest {
         Watch watch = watches.open(DIR, listener);
         watches.tick(0);
         onSnapshot = watch::close;
-        watches.tick(RenewedWatches.LIFE_NS);
+        watches.tick(RenewedWatches.RENEWAL_INTERVAL_NS);
         create(KEY);
         assertEquals(List.of(0, 0), snapshots);
         assertEquals(List.of(), changed);

@@ -5,9 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-/** When a consumer's partition is asked for. */
 final class AssignedPartitionTest {
-    // The consumer waits in seekToEnd for the end of the log while chunks of before the seek fill the queue.
+    // seekToEnd waits for the end offset while chunks from before the seek fill the queue.
     @Test
     void shouldAskForTheEndOfTheLogWhileOldChunksWait() {
         final AssignedPartition partition = new AssignedPartition("t", 0);

@@ -79,7 +79,7 @@ class ClientInterruptTest {
         Consumer consumer = client.consumer();
         Consumer closed = client.consumer();
         consumer.assign("t");
-        cluster.on(() -> cluster.script = (broker, to, batch) -> Act.REFUSE);
+        cluster.on(() -> cluster.script = (broker, to, batch) -> Act.REJECT);
         var accepted = producer.send("t", null, new byte[800]);
 
         interrupt(before, () -> producer.send("t", null, new byte[800], (position, failure) -> {}));

@@ -52,7 +52,7 @@ class ClientPartsTest {
         return new TopicDescription("t", id, List.of(partitions));
     }
 
-    // P-01: keys land where Kafka's producer puts them, by Kafka's own code and by fixed vectors.
+    // P-01: checked against Kafka's implementation and fixed vectors.
     @Test
     void shouldHashKeysAsKafkaDoes() {
         assertEquals(-973932308, Murmur2.hash("21".getBytes(StandardCharsets.UTF_8)));
@@ -83,7 +83,7 @@ class ClientPartsTest {
         }
     }
 
-    // CL-04, P-03: per topic id knowledge never goes back; another id replaces it, and the old one does not return.
+    // CL-04, P-03: epochs never decrease for a topic id, and a replaced id is not accepted again.
     @Test
     void shouldNeverGoBackInEpochsOfOneTopicId() {
         final UUID first = new UUID(1, 1);
@@ -145,8 +145,7 @@ class ClientPartsTest {
         assertEquals(text, assertThrows(IllegalArgumentException.class, send).getMessage());
     }
 
-    // CL-01: a topic of which no partition is known takes no record, with a key or without, and says so at once. It
-    // does as soon as there is one.
+    // CL-01: records with or without a key are rejected immediately until a partition is known.
     @Test
     void shouldRejectRecordsForATopicWithoutPartitions() {
         final UUID id = new UUID(1, 1);
@@ -171,7 +170,7 @@ class ClientPartsTest {
         return java.util.Arrays.stream(counts).boxed().toList();
     }
 
-    // CL-05: after 2147483647 comes 0; a new term starts at 0 wherever the old one was.
+    // CL-05: sequences wrap to 0 after Integer.MAX_VALUE and restart at 0 in a new term.
     @Test
     void shouldWrapSequences() {
         final PartitionQueue queue = new PartitionQueue("t", 0, new BatchPool(1024, 1024, new BatchBuilder(61)), 1);
@@ -185,7 +184,6 @@ class ClientPartsTest {
         assertEquals(3, queue.takeSequences(2, 3));
     }
 
-    // All problems of a configuration are named at once.
     @Test
     void shouldNameAllProblemsOfAConfiguration() {
         final IllegalArgumentException rejected = assertThrows(
@@ -200,7 +198,6 @@ class ClientPartsTest {
         assertEquals(1024, ProducerConfig.builder().batchBytes(1024).build().batchBytes());
     }
 
-    // Addresses in all their forms, and what is none.
     @Test
     void shouldReadAddresses() {
         assertEquals(List.of(new HostPort("a", 1), new HostPort("::1", 65_535)), HostPort.parse("a:1, [::1]:65535"));

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** whatever ends the thread of a client, nobody waits for it in vain, and everybody is told why. */
+/** when the client thread exits, every pending operation fails with the cause. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClientThreadTest {
     private final FakeCluster cluster = new FakeCluster(1);
@@ -62,9 +62,9 @@ class ClientThreadTest {
 
     private void assertEndsWith(String cause, Runnable fault) {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
-        CompletableFuture<RecordPosition> underWay = producer.send("t", 0, null, new byte[1]);
+        CompletableFuture<RecordPosition> inFlight = producer.send("t", 0, null, new byte[1]);
         fault.run();
-        ExecutionException thrown = assertThrows(ExecutionException.class, () -> underWay.get(30, TimeUnit.SECONDS));
+        ExecutionException thrown = assertThrows(ExecutionException.class, () -> inFlight.get(30, TimeUnit.SECONDS));
         String text = String.valueOf(
                 assertInstanceOf(ClientClosedException.class, thrown.getCause()).getMessage());
         assertTrue(text.contains(cause) && text.endsWith("close it and connect again"), text);
@@ -95,7 +95,7 @@ class ClientThreadTest {
     }
 
     @Test
-    void shouldGoOnWhenACallbackThrowsAnError() {
+    void shouldContinueWhenACallbackThrowsAnError() {
         assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
     }
 }

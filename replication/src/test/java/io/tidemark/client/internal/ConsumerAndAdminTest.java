@@ -81,7 +81,6 @@ class ConsumerAndAdminTest {
         return IntStream.range(from, to).mapToObj(String::valueOf).toList();
     }
 
-    // From the beginning, in order, then what comes later; the position is where it says.
     @Test
     void shouldReadInOrder() {
         produce(0, 0, 5_000);
@@ -134,9 +133,9 @@ class ConsumerAndAdminTest {
         assertThrows(IllegalArgumentException.class, () -> consumer.seek("t", 1, -1));
     }
 
-    // CL-10: outside the log is an exception with the bounds; after a seek it goes on.
+    // CL-10: the exception carries the log's bounds, and a seek recovers.
     @Test
-    void shouldSayWhenThePositionIsOutsideTheLog() {
+    void shouldReportWhenThePositionIsOutsideTheLog() {
         produce(0, 0, 10);
         final Consumer consumer = client.consumer();
         consumer.assign("t", 0);
@@ -147,13 +146,13 @@ class ConsumerAndAdminTest {
         assertEquals(10, outside.endOffset());
         assertEquals(
                 "position outside the log: topic=t, partition=0, position=11, logStartOffset=0, endOffset=10; seek into"
-                        + " that range to go on",
+                        + " that range to continue",
                 outside.getMessage());
         consumer.seek("t", 0, 9);
         assertEquals(List.of("9"), read(consumer, 1));
     }
 
-    // RP-20: the failure of one partition is told once; the other is read to its end, without a seek.
+    // RP-20: one partition's failure is reported once; the other is read to its end without a seek.
     @Test
     void shouldReadTheOthersWhenOnePartitionFails() {
         produce(0, 0, 2_000);
@@ -175,7 +174,7 @@ class ConsumerAndAdminTest {
         assertEquals(1, failures);
     }
 
-    // A partition that always has more does not keep another one waiting.
+    // A busy partition does not starve another.
     @Test
     void shouldReadPartitionsInTurns() {
         produce(0, 0, 10_000);
@@ -194,9 +193,8 @@ class ConsumerAndAdminTest {
         assertTrue(before < 2_000, "before=" + before);
     }
 
-    // A handler that throws gets the same record again.
     @Test
-    void shouldHandOverAgainWhatAHandlerDidNotTake() {
+    void shouldRedeliverARecordWhenTheHandlerThrows() {
         produce(0, 0, 10);
         final Consumer consumer = client.consumer();
         consumer.assign("t", 0);
@@ -211,22 +209,23 @@ class ConsumerAndAdminTest {
         assertEquals(numbers(4, 10), read(consumer, 6));
     }
 
-    // CL-04: deleted and created anew: an explicit signal, neither silence nor old data.
+    // CL-04: recreation raises an error instead of stalling or returning old data.
     @Test
-    void shouldSayWhenTheTopicWasCreatedAgain() {
+    void shouldReportWhenTheTopicWasRecreated() {
         produce(0, 0, 10);
         final Consumer consumer = client.consumer();
         consumer.assign("t", 0);
         read(consumer, 10);
         cluster.createTopic("t", 2);
-        final OffsetOutOfRangeException anew = assertThrows(OffsetOutOfRangeException.class, () -> consumer.poll(LONG));
-        assertTrue(String.valueOf(anew.getMessage()).contains("deleted and created anew"));
+        final OffsetOutOfRangeException recreated =
+                assertThrows(OffsetOutOfRangeException.class, () -> consumer.poll(LONG));
+        assertTrue(String.valueOf(recreated.getMessage()).contains("deleted and recreated"));
         produce(0, 100, 110);
         consumer.seekToBeginning();
         assertEquals(numbers(100, 110), read(consumer, 10));
     }
 
-    // A closed consumer, or client, says so, also to a thread that waits in a poll.
+    // Closing the consumer or the client also fails a blocked poll.
     @Test
     void shouldEndAPollWhenClosed() throws InterruptedException {
         final Consumer consumer = client.consumer();
@@ -265,7 +264,6 @@ class ConsumerAndAdminTest {
         assertThrows(IllegalArgumentException.class, () -> admin.createTopic("x", 1, 2, 3));
     }
 
-    // The cluster and its brokers.
     @Test
     void shouldDescribeTheClusterAndItsBrokers() {
         final ClusterDescription description = client.admin().describeCluster();
@@ -284,7 +282,7 @@ class ConsumerAndAdminTest {
         assertEquals(Map.of("acks.sent", 20L), client.admin().brokerCounters(2));
     }
 
-    // Nobody answers: the addresses and the time are named, and nothing is left running.
+    // The error names the addresses and the timeout, and no thread is leaked.
     @Test
     void shouldNameTheAddressesThatCannotBeReached() {
         final String address = cluster.address(1);
@@ -299,7 +297,7 @@ class ConsumerAndAdminTest {
                                 .build()));
         assertTrue(
                 String.valueOf(unreachable.getMessage())
-                        .startsWith("no broker answered: addresses=[" + address + "], connectTimeoutMs=300, failures=["
+                        .startsWith("no broker replied: addresses=[" + address + "], connectTimeoutMs=300, failures=["
                                 + address + ": connection refused"),
                 unreachable.getMessage());
         assertThrows(IllegalArgumentException.class, () -> Client.connect("no port"));

@@ -30,39 +30,37 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brokers that speak the protocol over real sockets and keep their logs in memory, all on one thread. Tests say how
- * they misbehave. What a test wants to do or see it does by {@link #on}, on that thread.
+ * In-memory brokers with scripted faults, served over real sockets by one thread. Tests access their state on that
+ * thread through {@link #on}.
  */
 final class FakeCluster implements AutoCloseable {
-    /** What a broker does with a produce request. */
+    /** The handling of a produce request. */
     enum Act {
-        /** Appends and answers. */
         SERVE,
-        /** Appends, and answers {@link #LATE_NS} later. */
+        /** Appends, and replies after {@link #LATE_NS}. */
         SERVE_LATE,
-        /** Answers with an error and does not append. */
-        REFUSE,
-        /** Appends, and closes the connection instead of answering. */
+        /** Replies with an error and does not append. */
+        REJECT,
+        /** Appends, and closes the connection instead of replying. */
         APPEND_AND_CLOSE,
         /** Appends, and replies with an error. */
         APPEND_AND_FAIL,
-        /** Appends and never answers. */
+        /** Appends and never replies. */
         APPEND_AND_KEEP_SILENT,
         /** Closes the connection without appending. */
         CLOSE,
-        /** Does not append and never answers. */
+        /** Neither appends nor replies. */
         IGNORE,
-        /** Never answers; the batch arrives only when the producer asks for its next epoch. */
+        /** Never replies; the batch arrives only when the producer requests its next epoch. */
         ARRIVE_LATE
     }
 
-    /** Decides about a produce request. */
+    /** Selects the handling of each produce request. */
     interface Script {
         Act decide(int broker, FakePartition partition, RecordBatch batch);
     }
 
-    /** A late answer, and when it is given. */
-    private record LateReply(long atNs, Runnable answer) {}
+    private record LateReply(long atNs, Runnable send) {}
 
     private static final long LATE_NS = 30_000_000L;
 
@@ -121,7 +119,7 @@ final class FakeCluster implements AutoCloseable {
             network.park(lateReplies.isEmpty() ? 50_000_000L : 1_000_000L);
             LateReply next = lateReplies.peekFirst();
             while (next != null && System.nanoTime() - next.atNs() >= 0) {
-                lateReplies.removeFirst().answer().run();
+                lateReplies.removeFirst().send().run();
                 next = lateReplies.peekFirst();
             }
             Runnable command = commands.poll();
@@ -180,7 +178,7 @@ final class FakeCluster implements AutoCloseable {
         });
     }
 
-    /** {@return how many batches are still on their way} */
+    /** Returns the number of delayed batches. */
     int late() {
         return on(late::size);
     }
@@ -356,12 +354,12 @@ final class FakeCluster implements AutoCloseable {
             batch.wrap(frame.buffer(), frame.payloadIndex(), frame.payloadLength());
             batch.ensureValid();
             if (partition == null || partition.leader != broker) {
-                answer(connection, request, partition == null ? ErrorCode.UNKNOWN_TOPIC : ErrorCode.NOT_LEADER, -1, -1);
+                send(connection, request, partition == null ? ErrorCode.UNKNOWN_TOPIC : ErrorCode.NOT_LEADER, -1, -1);
                 return;
             }
             final Act act = script.decide(broker, partition, batch);
             switch (act) {
-                case REFUSE -> answer(connection, request, rejection, -1, -1);
+                case REJECT -> send(connection, request, rejection, -1, -1);
                 case CLOSE -> connection.close();
                 case IGNORE -> {}
                 case ARRIVE_LATE -> {
@@ -401,26 +399,25 @@ final class FakeCluster implements AutoCloseable {
             if (act == Act.APPEND_AND_CLOSE) {
                 connection.close();
             } else if (act == Act.APPEND_AND_FAIL) {
-                answer(connection, request, rejection, -1, -1);
+                send(connection, request, rejection, -1, -1);
             } else if (act == Act.SERVE && request.acks() != 0) {
-                answer(connection, request, code, base, base + batch.recordCount());
+                send(connection, request, code, base, base + batch.recordCount());
             } else if (act == Act.SERVE_LATE) {
                 final long correlationId = request.correlationId();
                 final long first = base;
                 final long next = base + batch.recordCount();
                 lateReplies.addLast(new LateReply(System.nanoTime() + LATE_NS, () -> {
-                    answer(connection, correlationId, code, first, next);
+                    send(connection, correlationId, code, first, next);
                     connection.flush();
                 }));
             }
         }
 
-        private void answer(
-                Connection connection, ProduceRequestDecoder request, ErrorCode code, long base, long next) {
-            answer(connection, request.correlationId(), code, base, next);
+        private void send(Connection connection, ProduceRequestDecoder request, ErrorCode code, long base, long next) {
+            send(connection, request.correlationId(), code, base, next);
         }
 
-        private void answer(Connection connection, long correlationId, ErrorCode code, long base, long next) {
+        private void send(Connection connection, long correlationId, ErrorCode code, long base, long next) {
             writer.produceReply()
                     .correlationId(correlationId)
                     .code(code.code())

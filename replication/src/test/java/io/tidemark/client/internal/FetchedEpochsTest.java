@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.Test;
 
-/** Where what a consumer has fetched and the log of another leader part. */
+/** Finding the offset at which a new leader's log diverges from the fetched records. */
 final class FetchedEpochsTest {
     private final FetchedEpochs epochs = new FetchedEpochs();
 
@@ -33,7 +33,7 @@ final class FetchedEpochsTest {
         assertEquals(9, epochs.lostFrom(9, 0));
     }
 
-    // At the number that is kept, and one past it.
+    // At the capacity, and one past it.
     @Test
     void shouldKeepTheLastOnes() {
         for (int epoch = 0; epoch < 65; epoch++) {

@@ -64,7 +64,7 @@ class ProducerTest {
         return IntStream.range(from, to).mapToObj(String::valueOf).toList();
     }
 
-    /** Sends numbers to partition 0 and notes the order of completions. */
+    /** Sends numbers to partition 0 and records the completion order. */
     private static List<CompletableFuture<RecordPosition>> send(
             Producer producer, int from, int to, List<Integer> completed) {
         final List<CompletableFuture<RecordPosition>> futures = new ArrayList<>();
@@ -89,7 +89,7 @@ class ProducerTest {
         }
     }
 
-    // Futures get the offsets at which the records are, in the order of sending; callbacks too.
+    // Applies to both futures and callbacks.
     @Test
     void shouldCompleteInOrderWithPositions() throws InterruptedException {
         final List<Integer> completed = Collections.synchronizedList(new ArrayList<>());
@@ -107,7 +107,7 @@ class ProducerTest {
         called.await();
     }
 
-    // PL-04, RATIS-2114: the arrays are the caller's again when send returns, long before the batch leaves.
+    // PL-04, RATIS-2114: the caller may reuse its arrays as soon as send returns.
     @Test
     void shouldStoreWhatWasSentWhenTheCallerReusesItsArrays() {
         final byte[] key = new byte[4];
@@ -123,8 +123,7 @@ class ProducerTest {
         assertEquals(numbers(1000, 6000), cluster.values(topic.get(0)));
     }
 
-    // CL-06, P-03: refused, lost and silent brokers, resets and moved leaders, in every mixture: each record is stored
-    // once, in order, and completed once, in order.
+    // CL-06, P-03: a random mix of rejections, lost replies, resets and leader changes.
     @Test
     void shouldStoreOnceAndInOrderWhateverFails() {
         for (long seed = 1; seed <= 6; seed++) {
@@ -134,7 +133,7 @@ class ProducerTest {
             final FakePartition partition = fresh.get(0);
             final String name = "s" + seed;
             cluster.on(() -> cluster.script = (broker, target, batch) -> switch (random.nextInt(40)) {
-                case 0 -> Act.REFUSE;
+                case 0 -> Act.REJECT;
                 case 1 -> Act.CLOSE;
                 case 2 -> Act.APPEND_AND_CLOSE;
                 case 3 -> {
@@ -161,10 +160,10 @@ class ProducerTest {
         }
     }
 
-    // CL-08, KAFKA-12152: partition 0 is told for certain that a sequence is missing, partition 1 is idle, a batch of
-    // partition 2 expires: all three go on from sequence 0 of the next epoch, and nothing is stored twice.
+    // CL-08, KAFKA-12152: partition 0 has a definite sequence gap, partition 1 is idle, and a batch of partition 2
+    // expires. All continue from sequence 0 of the next epoch, without duplicates.
     @Test
-    void shouldRaiseTheEpochAfterAGapAndGoOnEverywhere() {
+    void shouldRaiseTheEpochAfterAGapAndContinueEverywhere() {
         final Producer producer =
                 client.producer(small().deliveryTimeout(Duration.ofSeconds(4)).build());
         for (int partition = 0; partition < 3; partition++) {
@@ -178,12 +177,12 @@ class ProducerTest {
                     return Act.SERVE;
                 }
                 attempts[partition.partition]++;
-                return partition.partition == 2 ? Act.IGNORE : Act.REFUSE;
+                return partition.partition == 2 ? Act.IGNORE : Act.REJECT;
             };
             return true;
         });
         final CompletableFuture<RecordPosition> expires = producer.send("t", 2, null, bytes(1));
-        // By then it has so little time left that the other one outlives it by far.
+        // By then this batch expires well before the other one.
         Await.until(() -> "a second attempt", () -> cluster.on(() -> attempts[2]) == 2);
         final CompletableFuture<RecordPosition> rejected = producer.send("t", 0, null, bytes(1));
         assertInstanceOf(DeliveryTimeoutException.class, failure(expires));
@@ -199,17 +198,17 @@ class ProducerTest {
         assertEquals(List.of(1, 0), cluster.on(() -> List.of(attempts[0], attempts[1])));
     }
 
-    // I-18: a leader that was replaced may have the batch, and lead again before it is cut off. The next one lacks it,
-    // and cannot promise that it will never be stored.
+    // I-18: a former leader may have the batch and be re-elected before it truncates, so the current leader's rejection
+    // is not conclusive.
     @Test
-    void shouldNotBelieveThatABatchIsNotStoredWhichAnotherBrokerMayHave() {
+    void shouldReportAnUnknownOutcomeWhenAFormerLeaderMayHaveTheBatch() {
         final Producer producer = client.producer(small().build());
         producer.send("t", 0, null, bytes(0)).join();
         cluster.on(() -> {
             final int[] attempts = {0};
             cluster.script = (broker, partition, batch) -> {
                 cluster.rejection = attempts[0]++ == 0 ? ErrorCode.NOT_LEADER : ErrorCode.OUT_OF_ORDER_SEQUENCE;
-                return Act.REFUSE;
+                return Act.REJECT;
             };
             return true;
         });
@@ -218,8 +217,8 @@ class ProducerTest {
         assertTrue(text.startsWith("outcome unknown"), text);
     }
 
-    // I-19: two batches are on their way when their connection breaks, and arrive only after the first was refused and
-    // the second had no place behind it. Sent again in the next epoch, the second would be stored twice.
+    // I-19: two batches are in flight when the connection breaks, and arrive only after their retries were rejected.
+    // Resending the second in the next epoch would store it twice.
     @Test
     void shouldNotSendInANewEpochWhatMayStillArriveInTheOldOne() {
         final Producer producer = client.producer(small().build());
@@ -232,7 +231,7 @@ class ProducerTest {
                     return Act.SERVE;
                 }
                 final boolean isFirst = seen.add(batch.baseSequence());
-                return isFirst ? Act.ARRIVE_LATE : batch.baseSequence() == 1 ? Act.REFUSE : Act.SERVE;
+                return isFirst ? Act.ARRIVE_LATE : batch.baseSequence() == 1 ? Act.REJECT : Act.SERVE;
             };
             return true;
         });
@@ -247,10 +246,9 @@ class ProducerTest {
         assertEquals(numbers(0, 4), cluster.values(topic.get(0)));
     }
 
-    // CL-09: the broker has forgotten the producer: the next batch is refused as unknown, and comes again in a new
-    // epoch.
+    // CL-09: the batch is rejected with UNKNOWN_PRODUCER and retried in a new epoch.
     @Test
-    void shouldGoOnWhenTheBrokerForgotTheProducer() {
+    void shouldContinueWhenTheBrokerForgotTheProducer() {
         final Producer producer = client.producer(small().build());
         producer.send("t", 0, null, bytes(0)).join();
         cluster.on(() -> {
@@ -261,17 +259,17 @@ class ProducerTest {
         assertEquals(List.of("0", "1"), cluster.values(topic.get(0)));
     }
 
-    // CL-04: the topic is deleted and created anew: the producer goes on within a refresh.
+    // CL-04: the producer recovers within one metadata refresh.
     @Test
-    void shouldGoOnWithATopicCreatedAgain() {
+    void shouldContinueWithARecreatedTopic() {
         final Producer producer = client.producer(small().build());
         producer.send("t", 0, null, bytes(0)).join();
-        final List<FakePartition> anew = cluster.createTopic("t", 3);
+        final List<FakePartition> recreated = cluster.createTopic("t", 3);
         producer.send("t", 0, null, bytes(1)).join();
-        assertEquals(List.of("1"), cluster.values(anew.get(0)));
+        assertEquals(List.of("1"), cluster.values(recreated.get(0)));
     }
 
-    // CL-01: partitions that do not exist are refused at once and disturb nobody.
+    // CL-01: the rejection is immediate and does not affect other sends.
     @Test
     void shouldRejectPartitionsOutOfRange() {
         final Producer producer = client.producer();
@@ -294,8 +292,8 @@ class ProducerTest {
         sent.forEach(CompletableFuture::join);
     }
 
-    // CL-03: one of three partitions answers late, so that memory runs out again and again. Two threads send, with and
-    // without linger, one record per batch and many: no partition gets more than its share, but for one per thread.
+    // CL-03: one of three partitions replies late, so the buffer fills repeatedly. Two threads send with various linger
+    // and batch sizes. No partition exceeds its share by more than one record per thread.
     @Test
     void shouldSpreadRecordsEvenlyBesideASlowPartition() {
         cluster.on(() ->
@@ -329,7 +327,6 @@ class ProducerTest {
                 .toArray();
     }
 
-    // An unknown topic fails the future, naming it.
     @Test
     void shouldFailForAnUnknownTopic() {
         final TidemarkException failure = failure(client.producer().send("nowhere", null, bytes(1)));
@@ -337,12 +334,12 @@ class ProducerTest {
         assertTrue(String.valueOf(failure.getMessage()).startsWith("unknown topic: topic=nowhere, timesAsked="));
     }
 
-    // Too few replicas until the end of the time: definitely not stored, and said so.
+    // The ISR stays too small until the delivery timeout, so the record is definitely not stored.
     @Test
-    void shouldSayWhenTooFewReplicasWereInSync() {
+    void shouldReportWhenTooFewReplicasWereInSync() {
         cluster.on(() -> {
             cluster.rejection = ErrorCode.NOT_ENOUGH_REPLICAS;
-            cluster.script = (broker, partition, batch) -> Act.REFUSE;
+            cluster.script = (broker, partition, batch) -> Act.REJECT;
             return true;
         });
         final Producer producer =
@@ -351,12 +348,12 @@ class ProducerTest {
         assertEquals(List.of(), cluster.values(topic.get(0)));
     }
 
-    // A refusal that stays fails the record, and the producer goes on.
+    // A non-retriable error fails only that record.
     @Test
     void shouldFailWhatTheBrokerRejects() {
         cluster.on(() -> {
             cluster.rejection = ErrorCode.BATCH_TOO_LARGE;
-            cluster.script = (broker, partition, batch) -> Act.REFUSE;
+            cluster.script = (broker, partition, batch) -> Act.REJECT;
             return true;
         });
         final Producer producer = client.producer(small().build());
@@ -368,7 +365,7 @@ class ProducerTest {
         assertEquals(0, producer.send("t", 0, null, bytes(2)).join().offset());
     }
 
-    // Memory is bounded: a send waits for it, and says so when its time is over; afterwards all is well.
+    // A send blocks for memory and times out; the producer stays usable.
     @Test
     void shouldBoundItsMemory() {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
@@ -383,13 +380,13 @@ class ProducerTest {
             }
         });
         assertEquals(2, futures.size());
-        assertTrue(String.valueOf(rejected.getMessage()).startsWith("no memory for a record in time: topic=t"));
+        assertTrue(String.valueOf(rejected.getMessage()).startsWith("timed out waiting for buffer memory: topic=t"));
         futures.forEach(future -> assertInstanceOf(DeliveryTimeoutException.class, failure(future)));
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.SERVE);
         producer.send("t", 0, null, bytes(1)).join();
     }
 
-    // The largest record fits, one byte more is refused at once.
+    // The largest record fits; one more byte is rejected immediately.
     @Test
     void shouldRejectRecordsLargerThanABatch() {
         final Producer producer = client.producer(small().build());
@@ -408,9 +405,9 @@ class ProducerTest {
         assertTrue(largest > 900, "largest=" + largest);
     }
 
-    // PL-07: a single record is answered without later traffic, for all acks, with and without linger.
+    // PL-07: needs no later traffic, for all acks, with and without linger.
     @Test
-    void shouldAnswerASingleRecord() {
+    void shouldAcknowledgeASingleRecord() {
         for (Acks acks : Acks.values()) {
             for (Duration linger : List.of(Duration.ZERO, Duration.ofMillis(10))) {
                 final Producer producer =
@@ -422,7 +419,6 @@ class ProducerTest {
         }
     }
 
-    // A callback may send again.
     @Test
     void shouldAllowSendingFromACallback() {
         final Producer producer = client.producer(small().build());
@@ -441,7 +437,7 @@ class ProducerTest {
         assertTrue(rejected.join());
     }
 
-    // PL-03, disruptor #182: eight threads wait for memory within send when the client closes: none stays there.
+    // PL-03, disruptor #182: eight threads are blocked on memory in send when the client closes.
     @Test
     void shouldReleaseSendersThatWaitWhenTheClientCloses() {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
@@ -476,9 +472,9 @@ class ProducerTest {
         return assertThrows(IllegalStateException.class, close::run);
     }
 
-    // PL-03: a close from inside a callback would wait for itself. It is refused at once, and nothing is closed by it.
+    // PL-03: the close would deadlock, so it is rejected and has no effect.
     @Test
-    void shouldRejectToCloseFromACallback() {
+    void shouldRejectCloseFromACallback() {
         final Producer producer = client.producer(small().build());
         final CompletableFuture<List<IllegalStateException>> rejections = new CompletableFuture<>();
         producer.send(
@@ -490,27 +486,27 @@ class ProducerTest {
                         rejections.complete(List.of(rejection(producer::close), rejection(client::close))));
         rejections.orTimeout(2, TimeUnit.SECONDS).join().forEach(rejected -> {
             final String text = String.valueOf(rejected.getMessage());
-            assertTrue(text.endsWith("was closed from a callback: it would wait for itself"), text);
+            assertTrue(text.endsWith("was closed from a callback: it would deadlock"), text);
         });
         assertEquals(1, producer.send("t", 0, null, bytes(1)).join().offset());
         producer.close();
         assertThrows(ClientClosedException.class, () -> producer.send("t", 0, null, bytes(2)));
     }
 
-    // PL-03: two threads close the producer at once, then two the client, while the client's thread is held up and a
-    // record is under way. Each returns within 2 s after that, and not before everything is settled.
+    // PL-03: two threads close the producer, then the client, while the client thread is blocked and a record is in
+    // flight. Each close returns within 2 s of the unblocking, and only after all sends are complete.
     @Test
     void shouldSettleEverythingBeforeEitherOfTwoClosesReturns() {
         for (boolean isProducer : new boolean[] {true, false}) {
             final Producer producer = client.producer(small().build());
             final CountDownLatch isHeldUp = new CountDownLatch(1);
-            final CompletableFuture<Void> goOn = new CompletableFuture<>();
+            final CompletableFuture<Void> resumeAfterHandover = new CompletableFuture<>();
             producer.send("t", 0, null, bytes(0), (position, failure) -> {
                 isHeldUp.countDown();
-                goOn.join();
+                resumeAfterHandover.join();
             });
             Await.until(() -> "a callback", () -> isHeldUp.getCount() == 0);
-            final CompletableFuture<RecordPosition> underWay = producer.send("t", 1, null, bytes(1));
+            final CompletableFuture<RecordPosition> inFlight = producer.send("t", 1, null, bytes(1));
             final List<Thread> closers = new ArrayList<>();
             final List<CompletableFuture<Boolean>> areSettled = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
@@ -522,21 +518,21 @@ class ProducerTest {
                     } else {
                         client.close();
                     }
-                    isSettled.complete(underWay.isDone());
+                    isSettled.complete(inFlight.isDone());
                 }));
             }
             closers.forEach(Thread::start);
             Await.until(
                     () -> "both wait or have returned: " + closers,
                     () -> closers.stream().noneMatch(closer -> closer.getState() == Thread.State.RUNNABLE));
-            goOn.complete(null);
+            resumeAfterHandover.complete(null);
             areSettled.forEach(isSettled ->
                     assertTrue(isSettled.orTimeout(2, TimeUnit.SECONDS).join()));
-            assertEquals(!isProducer, underWay.isCompletedExceptionally());
+            assertEquals(!isProducer, inFlight.isCompletedExceptionally());
         }
     }
 
-    // closing the client completes everything; later sends are refused.
+    // closing the client completes all sends and rejects later ones.
     @Test
     void shouldFailWhatIsInFlightWhenTheClientCloses() {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);

@@ -68,7 +68,7 @@ class UnknownOutcomeTest {
     void shouldTrustARejectionOnlyWithoutAnEarlierUnansweredAttempt() {
         script(
                 ErrorCode.BATCH_TOO_LARGE,
-                (broker, partition, batch) -> partition.end == 0 ? Act.APPEND_AND_CLOSE : Act.REFUSE);
+                (broker, partition, batch) -> partition.end == 0 ? Act.APPEND_AND_CLOSE : Act.REJECT);
         final TidemarkException stored = assertInstanceOf(DeliveryTimeoutException.class, failure(send(0)));
         assertTrue(stored.outcomeUnknown());
         assertEquals(ErrorCode.BATCH_TOO_LARGE, stored.reason());
