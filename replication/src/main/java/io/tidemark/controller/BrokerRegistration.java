@@ -5,20 +5,14 @@ import io.tidemark.wire.PartitionLanes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One registered life of a broker.
+ * The registration of one incarnation of a broker.
  *
- * @param broker the broker's id, at least 0
- * @param incarnation number of this life; each registration takes a higher one
- * @param intactSince the oldest incarnation since which nothing that was not yet on disk can have been lost; at most
- *     {@code incarnation}
- * @param storedSince the oldest incarnation since which nothing that was forced to the disk can have been lost; at most
- *     {@code intactSince}
- * @param host name or address that others connect to
- * @param port port that others connect to, 1 to 65535
- * @param lanes among how many lanes its partitions are spread, 1 to {@link PartitionLanes#LANES_MAX}
- * @param rack where the broker stands, empty if unknown
- * @param storageId identity of the data folder
- * @param status whether the broker takes part or is about to leave
+ * @param incarnation increases with every registration
+ * @param intactSince the oldest incarnation since which no write, fsynced or not, can have been lost
+ * @param storedSince the oldest incarnation since which no fsynced write can have been lost
+ * @param host the advertised host
+ * @param rack empty if unknown
+ * @param storageId identifies the data directory
  */
 public record BrokerRegistration(
         int broker,
@@ -31,7 +25,7 @@ public record BrokerRegistration(
         String rack,
         String storageId,
         Status status) {
-    /** Whether a broker takes part. */
+    /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
         RUNNING,
@@ -39,26 +33,11 @@ public record BrokerRegistration(
         LEAVING
     }
 
-    /**
-     * Checks the numbers.
-     *
-     * @param broker the broker's id
-     * @param incarnation number of this life
-     * @param intactSince the oldest incarnation since which nothing can have been lost
-     * @param storedSince the oldest incarnation since which nothing that was forced can have been lost
-     * @param host name or address
-     * @param port port
-     * @param lanes how many lanes it has
-     * @param rack where the broker stands
-     * @param storageId identity of the data folder
-     * @param status whether the broker takes part
-     * @throws IllegalArgumentException if a number is out of its range
-     */
     public BrokerRegistration {
         if (broker < 0 || storedSince < 0 || storedSince > intactSince || intactSince > incarnation) {
             throw new IllegalArgumentException("invalid broker registration: broker=" + broker + ", incarnation="
                     + incarnation + ", intactSince=" + intactSince + ", storedSince=" + storedSince
-                    + "; none may be negative, intactSince may not be above incarnation, nor storedSince above it");
+                    + "; expected broker >= 0 and 0 <= storedSince <= intactSince <= incarnation");
         }
         if (port < 1 || port > 65_535) {
             throw new IllegalArgumentException(
@@ -70,41 +49,21 @@ public record BrokerRegistration(
         }
     }
 
-    /**
-     * The oldest incarnation since which nothing can have been lost that counts under a durability.
-     *
-     * @param durability when a copy counts
-     * @return the number; an older entry of a record promises nothing
-     */
+    /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
     public long keptSince(Durability durability) {
         return durability == Durability.FSYNCED ? storedSince : intactSince;
     }
 
-    /**
-     * Tells whether the broker takes part.
-     *
-     * @return true if its status is RUNNING
-     */
     public boolean isRunning() {
         return status == Status.RUNNING;
     }
 
-    /**
-     * The same life, about to end.
-     *
-     * @return the registration with the status LEAVING
-     */
     public BrokerRegistration leaving() {
         return new BrokerRegistration(
                 broker, incarnation, intactSince, storedSince, host, port, lanes, rack, storageId, Status.LEAVING);
     }
 
-    /**
-     * Whether this is the same process at the same place, whatever its status.
-     *
-     * @param other another registration, null if there is none
-     * @return true if broker, incarnation and address are the same
-     */
+    /** Compares broker id, incarnation and address, ignoring the status. */
     public boolean isSameProcess(@Nullable BrokerRegistration other) {
         return other != null
                 && broker == other.broker

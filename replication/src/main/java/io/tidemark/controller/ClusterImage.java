@@ -15,13 +15,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of the cluster: its brokers, topics and the records of all partitions.
+ * An immutable snapshot of the cluster's brokers, topics and partition states.
  *
- * <p>Immutable, so that one thread may publish it and any read it. A copy with changes shares everything that did not
- * change: it costs the number of topics plus the partitions of each topic that changed.
+ * <p>A modified copy shares unchanged data. Its cost is proportional to the number of topics plus the partitions of the
+ * changed topics.
  */
 public final class ClusterImage {
-    /** Stands for "no controller is known". */
     public static final int NO_CONTROLLER = -1;
 
     private final String clusterId;
@@ -42,97 +41,47 @@ public final class ClusterImage {
         partitions = builder.partitions;
     }
 
-    /**
-     * The image of a cluster of which nothing is known but its id.
-     *
-     * @param clusterId the cluster's id
-     * @return an image without controller, brokers and topics
-     */
     public static ClusterImage empty(String clusterId) {
         return new Builder(clusterId).build();
     }
 
-    /**
-     * The cluster's id.
-     *
-     * @return the id as it is stored
-     */
     public String clusterId() {
         return clusterId;
     }
 
-    /**
-     * The broker that is controller.
-     *
-     * @return its id, {@link #NO_CONTROLLER} if none is known
-     */
+    /** Returns the controller's broker id, or {@link #NO_CONTROLLER}. */
     public int controllerBroker() {
         return controllerBroker;
     }
 
-    /**
-     * The term of the controller.
-     *
-     * @return the highest epoch known, 0 if none is
-     */
+    /** Returns the highest known controller epoch, or 0. */
     public long controllerEpoch() {
         return controllerEpoch;
     }
 
-    /**
-     * The registered brokers.
-     *
-     * @return by id, in order
-     */
     public NavigableMap<Integer, BrokerRegistration> brokers() {
         return brokers;
     }
 
-    /**
-     * The topics.
-     *
-     * @return in the order of their names
-     */
+    /** Returns the topics, ordered by name. */
     public Collection<TopicState> topics() {
         return topics.values();
     }
 
-    /**
-     * A topic.
-     *
-     * @param name its name
-     * @return the topic, empty if there is none of this name
-     */
     public Optional<TopicState> topic(String name) {
         return Optional.ofNullable(topics.get(name));
     }
 
-    /**
-     * A topic.
-     *
-     * @param topicId its id
-     * @return the topic, empty if there is none of this id
-     */
     public Optional<TopicState> topic(UUID topicId) {
         return Optional.ofNullable(topicsById.get(topicId));
     }
 
-    /**
-     * The record of a partition.
-     *
-     * @param id the partition
-     * @return the record, empty if it is not known
-     */
     public Optional<VersionedState> partition(PartitionId id) {
         List<Optional<VersionedState>> states = partitions.get(id.topicId());
         return states == null || id.partition() >= states.size() ? Optional.empty() : states.get(id.partition());
     }
 
-    /**
-     * Visits all known partitions: topic by topic in no particular order, each in the order of its partitions.
-     *
-     * @param visitor gets each partition and its record
-     */
+    /** Visits topics in no particular order, and each topic's known partitions in ascending order. */
     public void forEachPartition(BiConsumer<PartitionId, VersionedState> visitor) {
         partitions.forEach((topicId, states) -> {
             for (int i = 0; i < states.size(); i++) {
@@ -144,16 +93,11 @@ public final class ClusterImage {
         });
     }
 
-    /**
-     * Begins a copy with changes.
-     *
-     * @return a builder that holds what this image holds
-     */
     public Builder toBuilder() {
         return new Builder(this);
     }
 
-    /** Collects changes for a new image. Not thread-safe; of no use after {@link #build}. */
+    /** Not thread-safe, and not reusable after {@link #build}. */
     public static final class Builder {
         private final String clusterId;
         private int controllerBroker = NO_CONTROLLER;
@@ -179,13 +123,7 @@ public final class ClusterImage {
             partitions = image.partitions;
         }
 
-        /**
-         * Sets the controller. A lower epoch than the one known changes nothing.
-         *
-         * @param broker its id, {@link #NO_CONTROLLER} if there is none at present
-         * @param epoch its term
-         * @return this
-         */
+        /** Sets the controller, unless a higher epoch is known. */
         public Builder controller(int broker, long epoch) {
             if (epoch >= controllerEpoch) {
                 controllerBroker = broker;
@@ -194,23 +132,11 @@ public final class ClusterImage {
             return this;
         }
 
-        /**
-         * Replaces the registered brokers.
-         *
-         * @param registered all registered brokers by id
-         * @return this
-         */
         public Builder brokers(Map<Integer, BrokerRegistration> registered) {
             brokers = Collections.unmodifiableNavigableMap(new TreeMap<>(registered));
             return this;
         }
 
-        /**
-         * Adds or replaces a topic.
-         *
-         * @param topic the topic
-         * @return this
-         */
         public Builder topic(TopicState topic) {
             NavigableMap<String, TopicState> changed = newTopics;
             if (changed == null) {
@@ -221,30 +147,19 @@ public final class ClusterImage {
             return this;
         }
 
-        /**
-         * Takes a topic out with the records of its partitions. Another topic of the same name stays.
-         *
-         * @param topicId the topic's id
-         * @return this
-         */
+        /** Removes a topic and its partition states. Another topic with the same name is kept. */
         public Builder remove(UUID topicId) {
             NavigableMap<String, TopicState> changed = newTopics == null ? new TreeMap<>(topics) : newTopics;
             newTopics = changed;
             changed.values().removeIf(topic -> topic.topicId().equals(topicId));
-            Map<UUID, List<Optional<VersionedState>>> records =
+            Map<UUID, List<Optional<VersionedState>>> states =
                     newPartitions == null ? new HashMap<>(partitions) : newPartitions;
-            newPartitions = records;
-            records.remove(topicId);
+            newPartitions = states;
+            states.remove(topicId);
             return this;
         }
 
-        /**
-         * Sets the record of a partition unless a newer one is known: records never go back.
-         *
-         * @param id the partition
-         * @param state the record with its version
-         * @return this
-         */
+        /** Sets the state of a partition, unless a newer one is known. */
         public Builder partition(PartitionId id, VersionedState state) {
             Map<UUID, List<Optional<VersionedState>>> changed = newPartitions;
             if (changed == null) {
@@ -264,11 +179,6 @@ public final class ClusterImage {
             return this;
         }
 
-        /**
-         * Ends the changes.
-         *
-         * @return the new image
-         */
         public ClusterImage build() {
             NavigableMap<String, TopicState> changedTopics = newTopics;
             if (changedTopics != null) {

@@ -1,4 +1,5 @@
 package io.tidemark.controller;
 
-/** A change of the cluster that somebody asks the controller for. */
-public sealed interface ControllerRequest permits CreateTopic, AddPartitions, DeleteTopic, AlterTopic, PartitionChanges {}
+/** An admin request that the controller executes. */
+public sealed interface ControllerRequest
+        permits CreateTopic, AddPartitions, DeleteTopic, AlterTopic, PartitionChanges {}

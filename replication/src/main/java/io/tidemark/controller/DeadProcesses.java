@@ -10,33 +10,22 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The processes that were found dead although they are registered, each with those who found it: their connection with
- * it broke <em>and</em> its port was refused, or answered by another process, to each of them by itself.
+ * Tracks processes that are still registered but reported dead. A witness is a broker that lost its connection to the
+ * process and then found the port closed or in use by another process.
  *
- * <p>Two witnesses are needed, the controller among them, and one of the two in the partition's stored ISR: what one
- * broker alone sees may be its own network. A death is that of one incarnation, which never comes back; so the evidence
- * serves at most once for each partition, however often a process restarts.
+ * <p>One witness could be seeing its own network failure, so two are required: the controller is one, and at least one
+ * is in the partition's stored ISR. Reports apply to one incarnation, so they move a leadership at most once.
  *
- * <p>Owned by the controller's core; not thread-safe. Bounded by the number of brokers.
+ * <p>Not thread-safe. Holds at most one entry per broker.
  */
 final class DeadProcesses {
-    /** Witnesses that must agree. */
     static final int WITNESSES_MIN = 2;
 
     private final Map<Integer, Death> deaths = new HashMap<>();
 
     private record Death(long incarnation, Set<Replica> witnesses) {}
 
-    /** No process is known to be dead. */
-    DeadProcesses() {}
-
-    /**
-     * Takes evidence, added to what is known of the same process.
-     *
-     * @param process the dead process
-     * @param witnesses processes that found it dead
-     * @return false if nothing is new in it
-     */
+    /** Adds witnesses and returns whether any of them is new. */
     boolean add(Replica process, Collection<Replica> witnesses) {
         Death known = deaths.get(process.broker());
         if (known != null && known.incarnation > process.incarnation()) {
@@ -53,14 +42,8 @@ final class DeadProcesses {
         return all.size() > before;
     }
 
-    /**
-     * Takes the step from one record to the next. Who joins the ISR has fetched everything since it was found dead: the
-     * evidence was false, and is forgotten.
-     *
-     * @param before the record that was known
-     * @param next a later one
-     */
-    void onRecord(PartitionState before, PartitionState next) {
+    /** Discards reports about a process that has rejoined the ISR, which proves them false. */
+    void onStateChanged(PartitionState before, PartitionState next) {
         if (deaths.isEmpty() || next.isr().size() <= before.isr().size()) {
             return;
         }
@@ -74,12 +57,7 @@ final class DeadProcesses {
         }
     }
 
-    /**
-     * Whether the death of a partition's leader is proven to the satisfaction of that partition.
-     *
-     * @param state the stored record
-     * @return true with two witnesses, one of which is in the stored ISR in that very incarnation
-     */
+    /** Returns whether the partition's leader has two witnesses, one of them in the stored ISR. */
     boolean isProven(PartitionState state) {
         Replica leader = state.leader();
         Death death = deaths.get(leader.broker());
@@ -89,20 +67,15 @@ final class DeadProcesses {
                 && state.isr().stream().anyMatch(death.witnesses::contains);
     }
 
-    /**
-     * The registered brokers without those that are dead.
-     *
-     * @param brokers all registered brokers by id
-     * @return the others, a copy
-     */
+    /** Returns a copy of the map without the confirmed dead brokers. */
     Map<Integer, BrokerRegistration> without(Map<Integer, BrokerRegistration> brokers) {
-        Map<Integer, BrokerRegistration> living = new TreeMap<>(brokers);
-        living.values().removeIf(broker -> {
+        Map<Integer, BrokerRegistration> liveBrokers = new TreeMap<>(brokers);
+        liveBrokers.values().removeIf(broker -> {
             Death death = deaths.get(broker.broker());
             return death != null
                     && death.incarnation >= broker.incarnation()
                     && death.witnesses.size() >= WITNESSES_MIN;
         });
-        return living;
+        return liveBrokers;
     }
 }

@@ -13,65 +13,43 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The choice of a new leader when the old one's process is gone.
- *
- * <p>Rules:
- *
+ * Pure functions that elect partition leaders.
  * <ol>
- *   <li>A leader stays as long as it is registered under the incarnation in the record. A restarted process never goes
- *       on with its old epoch.
- *   <li>Only members of ISR and ELR are electable: they hold all that is committed. An entry (b, i) is electable if b
- *       is registered, running, and its registration says that nothing was lost since incarnation i: so a process that
- *       was killed comes back electable, one whose machine lost power does not. Under FSYNCED it does, since an entry
- *       there speaks of what was forced only.
- *   <li>Of the electable the order is: ISR members whose process never stopped, ISR members that restarted, ELR
- *       members; within each by the assignment, so that the preferred leader comes first.
- *   <li>The new ISR has the leader, under its current incarnation, and those members whose process never stopped and is
- *       running. All others are dropped: an entry of a dead incarnation would hold the high watermark for ever. If the
- *       ISR is then below its minimum, the dropped and the old ELR members are the new ELR, under their old
- *       incarnations; else the ELR is empty.
- *   <li>If nobody is electable the record stays: the partition is offline until a member returns. It is given to a
- *       replica that may lack records only on an operator's wish, or if the topic allows that; see
- *       {@link UncleanElections}.
- *   <li>While the registration of a dead leader's process has not ended yet, its proven death counts like that end, but
- *       only in favour of a member of the stored ISR whose process never stopped.
- *   <li>A leader that is about to leave hands over to such a member too, while it still serves.
+ * <li>A leader keeps its role while it is registered under the incarnation in the partition state. A restarted process
+ * never continues its old epoch.
+ * <li>Only ISR and ELR members are electable, because they hold all committed records. The broker must be running and
+ * have lost nothing since the incarnation of its entry. It is therefore electable after a process crash, but after a
+ * power failure only under FSYNCED.
+ * <li>ISR members that never stopped come first, then restarted ISR members, then ELR members. Assignment order breaks
+ * ties.
+ * <li>The new ISR is the leader plus the running members that never stopped; a dead incarnation would block the high
+ * watermark. If that is below min ISR, the dropped members join the ELR under their old incarnations. Otherwise the ELR
+ * is cleared.
+ * <li>Without an electable replica the partition stays offline until a member returns or there is an unclean election;
+ * see {@link UncleanElections}.
+ * <li>A leader that is still registered, but is confirmed dead or is shutting down, is replaced only by an ISR member
+ * that never stopped.
  * </ol>
  *
- * <p>A pure function.
+ * <p>A parameter named {@code brokers} holds all registered brokers; {@code liveBrokers} omits those confirmed dead. An
+ * empty result means that the state stays unchanged.
  *
  * <p>Source: KIP-966 (eligible leader replicas, unclean shutdown), KIP-841, KIP-903, KIP-106 (no unclean election).
  */
 public final class LeaderSelector {
     private LeaderSelector() {}
 
-    /**
-     * The record that a change of the registered brokers demands.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @return the next record, with a new leader; empty if the leader is alive or nobody can be elected
-     */
+    /** Replaces a leader that is no longer registered. */
     public static Optional<PartitionState> afterBrokerChange(
             PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         if (isAlive(state.leader(), brokers)) {
             return Optional.empty();
         }
         Replica leader = elect(state, brokers);
-        return leader == null ? Optional.empty() : Optional.of(led(state, leader, brokers));
+        return leader == null ? Optional.empty() : Optional.of(withNewLeader(state, leader, brokers));
     }
 
-    /**
-     * The record that the proven death of a leader's process demands while the process is still registered. Only a
-     * member of the stored ISR whose process never stopped can follow: at this moment nobody else is known to hold
-     * everything.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @param dead the processes that are proven to be gone
-     * @return the next record, with a new leader and without the dead; empty if the leader's death is not proven for
-     *     this partition, or nobody can follow
-     */
+    /** Replaces a leader that is confirmed dead but still registered. */
     static Optional<PartitionState> afterProcessDeath(
             PartitionState state, Map<Integer, BrokerRegistration> brokers, DeadProcesses dead) {
         if (!dead.isProven(state)) {
@@ -80,16 +58,7 @@ public final class LeaderSelector {
         return withinIsr(state, dead.without(brokers));
     }
 
-    /**
-     * The record that the leaving of a live leader demands: a member of the ISR follows whose process runs, and the
-     * same write drops the leaver. If there is none the leader stays until its registration ends.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @param dead the processes that are proven to be gone
-     * @return the next record, with a new leader and without those that are not running; empty if the leader does not
-     *     leave, or nobody can follow
-     */
+    /** Replaces a leader that is shutting down, and removes it from the ISR in the same write. */
     static Optional<PartitionState> afterLeaderLeaves(
             PartitionState state, Map<Integer, BrokerRegistration> brokers, DeadProcesses dead) {
         BrokerRegistration leader = brokers.get(state.leader().broker());
@@ -98,29 +67,24 @@ public final class LeaderSelector {
         return isLeaving ? withinIsr(state, dead.without(brokers)) : Optional.empty();
     }
 
-    /** The first member of the ISR whose process never stopped, and runs, leads. */
-    private static Optional<PartitionState> withinIsr(PartitionState state, Map<Integer, BrokerRegistration> living) {
+    /** Elects the first running ISR member that never stopped. */
+    private static Optional<PartitionState> withinIsr(
+            PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         for (int broker : order(state)) {
-            BrokerRegistration registration = living.get(broker);
+            BrokerRegistration registration = liveBrokers.get(broker);
             if (registration != null
                     && registration.isRunning()
                     && registration.incarnation() == state.isrIncarnation(broker)) {
-                return Optional.of(led(state, new Replica(broker, registration.incarnation()), living));
+                return Optional.of(withNewLeader(state, new Replica(broker, registration.incarnation()), liveBrokers));
             }
         }
         return Optional.empty();
     }
 
-    /**
-     * The record with the preferred leader.
-     *
-     * @param state the stored record
-     * @param living all registered brokers by id that are not proven dead
-     * @return the next record; empty if it leads already, is not fit to lead, or a reassignment is under way
-     */
-    static Optional<PartitionState> preferred(PartitionState state, Map<Integer, BrokerRegistration> living) {
+    /** Elects the preferred replica if it is running and in sync, and no reassignment is in progress. */
+    static Optional<PartitionState> preferred(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         int broker = state.assignment().get(0);
-        BrokerRegistration registration = living.get(broker);
+        BrokerRegistration registration = liveBrokers.get(broker);
         if (registration == null
                 || !registration.isRunning()
                 || registration.incarnation() != state.isrIncarnation(broker)
@@ -128,74 +92,54 @@ public final class LeaderSelector {
                 || state.leader().broker() == broker) {
             return Optional.empty();
         }
-        return Optional.of(led(state, new Replica(broker, registration.incarnation()), living));
+        return Optional.of(withNewLeader(state, new Replica(broker, registration.incarnation()), liveBrokers));
     }
 
-    /**
-     * Decides on the wish for the preferred leader.
-     *
-     * @param name of the partition, for messages
-     * @param state the stored record
-     * @param living all registered brokers by id that are not proven dead
-     * @return the next record, or why there is none
-     */
-    static PartitionDecision preferred(String name, PartitionState state, Map<Integer, BrokerRegistration> living) {
+    static PartitionDecision preferred(
+            String name, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         int broker = state.assignment().get(0);
         if (state.leader().broker() == broker) {
-            return PartitionDecision.noChange("the preferred leader leads already: partition=" + name + ", broker=" + broker
-                    + "; nothing was changed");
+            return PartitionDecision.noChange("the preferred replica is already the leader: partition=" + name
+                    + ", broker=" + broker + "; nothing was changed");
         }
         if (state.isReassigning()) {
-            return PartitionDecision.rejected("a reassignment is under way: partition=" + name + ", target=" + state.target()
-                    + "; wait for its end, or cancel it");
+            return PartitionDecision.rejected("a reassignment is in progress: partition=" + name + ", target="
+                    + state.target() + "; wait for it to finish, or cancel it");
         }
-        return preferred(state, living)
+        return preferred(state, liveBrokers)
                 .map(PartitionDecision::write)
-                .orElseGet(() -> PartitionDecision.rejected("the preferred leader is not fit to lead: partition=" + name
+                .orElseGet(() -> PartitionDecision.rejected("the preferred leader is not available: partition=" + name
                         + ", broker=" + broker + ", isr=" + state.isr()
-                        + "; it must run and be in the ISR, start it and wait"));
+                        + "; start the broker and wait for it to join the ISR"));
     }
 
-    /**
-     * Decides on the wish for a leader that may lack committed records. Of the replicas that run, the one is taken
-     * whose log reaches the farthest; it alone is the new ISR. A leader whose own log is damaged counts as gone.
-     *
-     * @param name of the partition, for messages
-     * @param state the stored record
-     * @param living all registered brokers by id that are not proven dead
-     * @param ends where the logs end, of those who have told
-     * @return the next record, or why there is none
-     */
+    /** Handles an operator's request for an unclean election. A leader with a corrupt log counts as failed. */
     static PartitionDecision unclean(
-            String name, PartitionState state, Map<Integer, BrokerRegistration> living, Map<Replica, LogEnd> ends) {
-        Map<Integer, BrokerRegistration> able = undamaged(living, ends);
-        if (isAlive(state.leader(), able)) {
-            return PartitionDecision.noChange("the partition has a leader: partition=" + name + ", leader=" + state.leader()
-                    + "; nothing was changed");
+            String name,
+            PartitionState state,
+            Map<Integer, BrokerRegistration> liveBrokers,
+            Map<Replica, LogEnd> ends) {
+        Map<Integer, BrokerRegistration> usable = withoutCorrupt(liveBrokers, ends);
+        if (isAlive(state.leader(), usable)) {
+            return PartitionDecision.noChange("the partition has a leader: partition=" + name + ", leader="
+                    + state.leader() + "; nothing was changed");
         }
-        if (elect(state, able) != null) {
-            return PartitionDecision.rejected("a replica that has everything can lead: partition=" + name + ", isr=" + state.isr()
-                    + ", elr=" + state.elr() + "; wait for its election");
+        if (elect(state, usable) != null) {
+            return PartitionDecision.rejected("a clean election is possible: partition=" + name + ", isr=" + state.isr()
+                    + ", elr=" + state.elr() + "; wait for it to complete");
         }
-        return unclean(state, living, ends)
+        return unclean(state, liveBrokers, ends)
                 .map(PartitionDecision::write)
-                .orElseGet(() -> PartitionDecision.rejected("no replica runs whose log can be used: partition=" + name
+                .orElseGet(() -> PartitionDecision.rejected("no running replica has a usable log: partition=" + name
                         + ", replicas=" + order(state) + "; start a broker that holds one"));
     }
 
-    /**
-     * The record that takes a loss, where nobody is left who surely has everything.
-     *
-     * @param state the stored record of a partition that {@link #isStranded}
-     * @param living all registered brokers by id that are not proven dead
-     * @param ends where the logs end, of those who have told
-     * @return the next record, led by the replica whose log reaches the farthest; empty if no replica runs
-     */
+    /** Elects the running replica with the greatest reported log end, as the only ISR member. */
     static Optional<PartitionState> unclean(
-            PartitionState state, Map<Integer, BrokerRegistration> living, Map<Replica, LogEnd> ends) {
+            PartitionState state, Map<Integer, BrokerRegistration> liveBrokers, Map<Replica, LogEnd> ends) {
         Replica leader = null;
         LogEnd farthest = null;
-        for (Replica replica : running(state, undamaged(living, ends))) {
+        for (Replica replica : running(state, withoutCorrupt(liveBrokers, ends))) {
             LogEnd end = ends.get(replica);
             if (leader == null || (end != null && (farthest == null || end.compareTo(farthest) > 0))) {
                 leader = replica;
@@ -205,61 +149,42 @@ public final class LeaderSelector {
         return Optional.ofNullable(leader).map(state::withUncleanLeader);
     }
 
-    /**
-     * Whether nobody leads and nobody can be elected who surely has everything.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @return true from the end of the registration of the last electable member of ISR and ELR to its return
-     */
-    static boolean isStranded(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
+    /** Returns whether the partition has neither a live leader nor an electable replica. */
+    static boolean needsUncleanElection(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         return !isAlive(state.leader(), brokers) && elect(state, brokers) == null;
     }
 
-    /**
-     * Whether waiting can bring nobody better: every member of ISR and ELR runs, and has told where its log ends, which
-     * is not damaged.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @param ends where the logs end, of those who have told
-     * @return false if somebody may come, or tell, who has more
-     */
-    static boolean isEverybodyHeard(
+    /** Returns whether every ISR and ELR member is running and has reported the end of an uncorrupted log. */
+    static boolean haveAllMembersReported(
             PartitionState state, Map<Integer, BrokerRegistration> brokers, Map<Replica, LogEnd> ends) {
         return members(state).allMatch(member -> {
-            BrokerRegistration life = brokers.get(member.broker());
-            return life != null
-                    && life.isRunning()
-                    && ends.containsKey(new Replica(member.broker(), life.incarnation()))
-                    && !isCorrupt(life, ends);
+            BrokerRegistration registration = brokers.get(member.broker());
+            return registration != null
+                    && registration.isRunning()
+                    && ends.containsKey(new Replica(member.broker(), registration.incarnation()))
+                    && !isCorrupt(registration, ends);
         });
     }
 
-    private static boolean isCorrupt(BrokerRegistration life, Map<Replica, LogEnd> ends) {
-        return LogEnd.DAMAGED.equals(ends.get(new Replica(life.broker(), life.incarnation())));
+    private static boolean isCorrupt(BrokerRegistration registration, Map<Replica, LogEnd> ends) {
+        return LogEnd.DAMAGED.equals(ends.get(new Replica(registration.broker(), registration.incarnation())));
     }
 
-    /** Those who have not told that their log is damaged. */
-    private static Map<Integer, BrokerRegistration> undamaged(
-            Map<Integer, BrokerRegistration> living, Map<Replica, LogEnd> ends) {
-        Map<Integer, BrokerRegistration> undamaged = new HashMap<>(living);
-        undamaged.values().removeIf(life -> isCorrupt(life, ends));
-        return undamaged;
+    private static Map<Integer, BrokerRegistration> withoutCorrupt(
+            Map<Integer, BrokerRegistration> liveBrokers, Map<Replica, LogEnd> ends) {
+        Map<Integer, BrokerRegistration> withoutCorrupt = new HashMap<>(liveBrokers);
+        withoutCorrupt.values().removeIf(registration -> isCorrupt(registration, ends));
+        return withoutCorrupt;
     }
 
     /**
-     * Whether every member of ISR and ELR has all that it had forced to its disk, as after a power failure: what may be
-     * lost is the end of its log that was not forced yet. A disk that was replaced, or has failed, may lack anything.
-     *
-     * @param state the stored record
-     * @param brokers all registered brokers by id
-     * @return false if one is not registered
+     * Returns whether every ISR and ELR member is registered and still has all its fsynced data. That holds after a
+     * power failure, but not after a disk failed or was replaced.
      */
     static boolean areOnlyTailsLost(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         return members(state).allMatch(member -> {
-            BrokerRegistration life = brokers.get(member.broker());
-            return life != null && member.incarnation() >= life.storedSince();
+            BrokerRegistration registration = brokers.get(member.broker());
+            return registration != null && member.incarnation() >= registration.storedSince();
         });
     }
 
@@ -267,14 +192,8 @@ public final class LeaderSelector {
         return Stream.concat(state.isr().stream(), state.elr().stream());
     }
 
-    /**
-     * The replicas that run, in their present lives.
-     *
-     * @param state the stored record
-     * @param living all registered brokers by id that are not proven dead
-     * @return those that were in the ISR first, then those of the ELR, then the others, each in the assignment's order
-     */
-    static List<Replica> running(PartitionState state, Map<Integer, BrokerRegistration> living) {
+    /** Returns the running replicas: ISR members, then ELR members, then the rest, each in assignment order. */
+    static List<Replica> running(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         Set<Integer> order = new LinkedHashSet<>();
         order(state).stream()
                 .filter(broker -> state.isrIncarnation(broker) >= 0)
@@ -284,13 +203,14 @@ public final class LeaderSelector {
                 .forEach(order::add);
         order.addAll(order(state));
         return order.stream()
-                .map(living::get)
+                .map(liveBrokers::get)
                 .filter(registration -> registration != null && registration.isRunning())
                 .map(registration -> new Replica(registration.broker(), registration.incarnation()))
                 .toList();
     }
 
-    private static PartitionState led(PartitionState state, Replica leader, Map<Integer, BrokerRegistration> brokers) {
+    private static PartitionState withNewLeader(
+            PartitionState state, Replica leader, Map<Integer, BrokerRegistration> brokers) {
         List<Replica> isr = new ArrayList<>();
         List<Replica> elr = new ArrayList<>();
         isr.add(leader);
@@ -351,13 +271,7 @@ public final class LeaderSelector {
                 && entry >= 0;
     }
 
-    /**
-     * Tells whether a process is registered under this very incarnation, running or leaving.
-     *
-     * @param replica the process
-     * @param brokers all registered brokers by id
-     * @return true if it is
-     */
+    /** Returns whether this incarnation is registered, even if it is shutting down. */
     static boolean isAlive(Replica replica, Map<Integer, BrokerRegistration> brokers) {
         BrokerRegistration registration = brokers.get(replica.broker());
         return registration != null && registration.incarnation() == replica.incarnation();

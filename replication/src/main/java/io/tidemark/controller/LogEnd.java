@@ -3,15 +3,14 @@ package io.tidemark.controller;
 import java.util.Comparator;
 
 /**
- * Where the log of a replica ends. Of two replicas of a partition the one with the greater end has all that was
- * committed of the other one: within an epoch all logs are beginnings of its leader's log, and who has a batch of a
- * later epoch had agreed with the leader of that epoch on everything before.
+ * The end of a replica's log. A log with a greater end has all committed records of one with a smaller end: within an
+ * epoch every log is a prefix of the leader's, and a replica with a batch from a later epoch matches that epoch's
+ * leader on everything before it.
  *
- * @param lastEpoch leader epoch of the log's last batch, -1 if it is empty
- * @param offset the log end offset
+ * @param lastEpoch the leader epoch of the last batch, or -1 if the log is empty
  */
 public record LogEnd(int lastEpoch, long offset) implements Comparable<LogEnd> {
-    /** What a replica tells whose log has damaged bytes, so that it cannot lead. */
+    /** Reported by a replica that cannot lead because its log is corrupt. */
     public static final LogEnd DAMAGED = new LogEnd(-2, -1);
 
     private static final Comparator<LogEnd> ORDER =

@@ -1,15 +1,11 @@
 package io.tidemark.controller;
 
-/** Rule by which the controller chooses brokers for replicas. */
+/** The strategy for assigning replicas to brokers. */
 public enum Placement {
-    /**
-     * From a random start, with a distance between leader and followers that grows with every round, and over as many
-     * racks as possible: the load of a broker that dies goes to all others.
-     */
+    /** Rack-aware placement from a random start. A failed broker's load is shared by all others. */
     SPREAD,
     /**
-     * Brokers sorted by id; partition i begins on broker i mod n, and its replica j stands on broker (i + j) mod n.
-     * Easy to predict, but the load of a broker that dies goes to its neighbour.
+     * Replica j of partition i goes to broker (i + j) mod n, in id order. A failed broker's load goes to one neighbour.
      */
     SEQUENTIAL
 }

@@ -13,99 +13,79 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings leadership back to preferred leaders, so that load is spread as it was placed.
+ * Periodically returns leadership to preferred replicas.
  *
- * <p>At each look, a broker that is preferred by more partitions led by others than the settings allow gets them back,
- * those of which it is fit to lead: in the ISR, alive, running, and no reassignment under way. A broker counts only if
- * this very process was there at the look before: one that comes and goes gets nothing. A partition moves at most once
- * per look, and a look moves a limited number; the rest follows with the next ones.
- *
- * <p>Pure but for what it remembers of the last look. Owned by the controller's core.
+ * <p>A broker whose imbalance exceeds the threshold gets back the partitions for which it is in sync and which are not
+ * being reassigned. The same incarnation must have been running at the previous check, which excludes a flapping
+ * broker. Each check moves at most {@value #MOVES_MAX} partitions.
  *
  * <p>Source: Kafka's auto.leader.rebalance.enable; KAFKA-9866, KAFKA-4360; case CP-11.
  */
 final class PreferredLeaderBalance {
-    /** Partitions that one look moves at most. */
     static final int MOVES_MAX = 256;
 
     private static final int PERCENT = 100;
 
     private final ControllerSettings settings;
     private final Set<Replica> seen = new HashSet<>();
-    private boolean hasLooked;
-    private long nextLookNs;
+    private boolean hasChecked;
+    private long nextCheckNs;
 
-    /**
-     * Begins without a look.
-     *
-     * @param settings whether, how far and how often
-     */
     PreferredLeaderBalance(ControllerSettings settings) {
         this.settings = settings;
     }
 
-    /**
-     * Whether it is time to look.
-     *
-     * @param nowNs now
-     * @return true if it is; the next look is due an interval later
-     */
+    /** Returns whether a check is due, and if so schedules the next one. */
     boolean isDue(long nowNs) {
-        if (!settings.isBalancing() || (hasLooked && nextLookNs - nowNs > 0)) {
+        if (!settings.isBalancing() || (hasChecked && nextCheckNs - nowNs > 0)) {
             return false;
         }
-        hasLooked = true;
-        nextLookNs = nowNs + settings.balanceIntervalNs();
+        hasChecked = true;
+        nextCheckNs = nowNs + settings.balanceIntervalNs();
         return true;
     }
 
-    /**
-     * Looks at the balance.
-     *
-     * @param states the records by partition
-     * @param living all registered brokers by id that are not proven dead
-     * @return the records to write; none that would not be wanted if it alone were written
-     */
-    Map<PartitionId, PartitionState> look(
-            Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> living) {
+    /** Returns the states to write. Each is valid independently of the others. */
+    Map<PartitionId, PartitionState> plan(
+            Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> liveBrokers) {
         Map<Integer, Integer> preferred = new LinkedHashMap<>();
-        Map<Integer, List<PartitionId>> away = new LinkedHashMap<>();
+        Map<Integer, List<PartitionId>> ledByOthers = new LinkedHashMap<>();
         states.forEach((id, state) -> {
             int broker = state.assignment().get(0);
             preferred.merge(broker, 1, Integer::sum);
             if (state.leader().broker() != broker) {
-                away.computeIfAbsent(broker, none -> new ArrayList<>()).add(id);
+                ledByOthers.computeIfAbsent(broker, none -> new ArrayList<>()).add(id);
             }
         });
         Map<PartitionId, PartitionState> moves = new LinkedHashMap<>();
-        away.forEach((broker, ids) -> {
-            boolean isBeyond = (long) ids.size() * PERCENT
+        ledByOthers.forEach((broker, ids) -> {
+            boolean isImbalanced = (long) ids.size() * PERCENT
                     > (long) settings.imbalancePercent() * preferred.getOrDefault(broker, 0);
-            if (isBeyond && isTrusted(living.get(broker))) {
+            if (isImbalanced && isStable(liveBrokers.get(broker))) {
                 for (PartitionId id : ids) {
-                    move(id, states, living)
+                    move(id, states, liveBrokers)
                             .filter(next -> moves.size() < MOVES_MAX)
                             .ifPresent(next -> moves.put(id, next));
                 }
             }
         });
-        remember(living);
+        remember(liveBrokers);
         return moves;
     }
 
     private static Optional<PartitionState> move(
-            PartitionId id, Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> living) {
+            PartitionId id, Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> liveBrokers) {
         PartitionState state = states.get(id);
-        return state == null ? Optional.empty() : LeaderSelector.preferred(state, living);
+        return state == null ? Optional.empty() : LeaderSelector.preferred(state, liveBrokers);
     }
 
-    private boolean isTrusted(@Nullable BrokerRegistration registration) {
+    private boolean isStable(@Nullable BrokerRegistration registration) {
         return registration != null && seen.contains(new Replica(registration.broker(), registration.incarnation()));
     }
 
-    private void remember(Map<Integer, BrokerRegistration> living) {
+    private void remember(Map<Integer, BrokerRegistration> liveBrokers) {
         seen.clear();
-        for (BrokerRegistration registration : living.values()) {
+        for (BrokerRegistration registration : liveBrokers.values()) {
             if (registration.isRunning()) {
                 seen.add(new Replica(registration.broker(), registration.incarnation()));
             }

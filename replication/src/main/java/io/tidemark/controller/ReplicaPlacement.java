@@ -9,43 +9,18 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Where the replicas of a new topic go. The first replica of each list is the preferred leader.
- *
- * <p>{@link #sequential} puts replica j of partition i on broker (i + j) mod n. It is easy to predict, but all
- * followers of a broker's partitions stand on its neighbour, so that its death doubles the load of one broker.
- * {@link #spread} is the better rule: leaders go round from a random start, and the distance between a leader and its
- * followers grows with every round, so that the partitions of one broker have their followers on all others.
- *
- * <p>Pure functions.
+ * Pure functions that implement {@link Placement}. Each returns one replica list per partition, preferred leader first.
  *
  * <p>Source: KIP-36 (racks), KAFKA-1792 (shift); case CP-16 (why not sequential).
  */
 public final class ReplicaPlacement {
     private ReplicaPlacement() {}
 
-    /**
-     * Places by position.
-     *
-     * @param brokers ids of the brokers, in order
-     * @param partitions number of partitions, at least 1
-     * @param replicationFactor copies of each, at least 1 and at most the number of brokers
-     * @return brokers of each partition, by its index
-     * @throws IllegalArgumentException if a number is out of its range
-     */
     public static List<List<Integer>> sequential(List<Integer> brokers, int partitions, int replicationFactor) {
         return sequential(brokers, 0, partitions, replicationFactor);
     }
 
-    /**
-     * Places the partitions that a topic gets later by position, as if it had had them from the start.
-     *
-     * @param brokers ids of the brokers, in order
-     * @param firstPartition number of the first partition to place
-     * @param partitions number of partitions to place, at least 1
-     * @param replicationFactor copies of each, at least 1 and at most the number of brokers
-     * @return brokers of each partition, beginning with the first one
-     * @throws IllegalArgumentException if a number is out of its range
-     */
+    /** Places added partitions as if the topic had been created with them. */
     public static List<List<Integer>> sequential(
             List<Integer> brokers, int firstPartition, int partitions, int replicationFactor) {
         check(brokers.size(), partitions, replicationFactor);
@@ -61,14 +36,8 @@ public final class ReplicaPlacement {
     }
 
     /**
-     * Places evenly, and over as many racks as possible. A broker without a rack counts as a rack of its own.
-     *
-     * @param brokers the brokers that may be used
-     * @param partitions number of partitions, at least 1
-     * @param replicationFactor copies of each, at least 1 and at most the number of brokers
-     * @param random where the round starts
-     * @return brokers of each partition, by its index
-     * @throws IllegalArgumentException if a number is out of its range
+     * Assigns leaders round-robin from a random start and shifts the followers with each round, using as many racks as
+     * possible. A broker without a rack counts as its own rack.
      */
     public static List<List<Integer>> spread(
             Collection<BrokerRegistration> brokers, int partitions, int replicationFactor, RandomGenerator random) {
@@ -93,7 +62,7 @@ public final class ReplicaPlacement {
         }
     }
 
-    /** The brokers in a circle in which neighbours stand in different racks as far as possible. */
+    /** The brokers in a circular order that alternates racks. */
     private static final class Ring {
         private final int[] brokers;
         private final int[] racks;
@@ -126,7 +95,7 @@ public final class ReplicaPlacement {
             return new Ring(brokers, racks);
         }
 
-        /** The leader at an index, then followers from a distance on: first from unused racks, then from all. */
+        /** Picks the leader, then followers from the shifted position, preferring the least used racks. */
         private List<Integer> replicas(int leader, int shift, int replicationFactor) {
             int count = brokers.length;
             int[] used = new int[count];

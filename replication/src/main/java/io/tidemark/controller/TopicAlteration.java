@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of a topic whose configuration is changed. Pure functions. */
+/** Validates and applies an {@link AlterTopic} request. */
 final class TopicAlteration {
     private static final List<String> KNOWN = Stream.concat(
                     Stream.of(AlterTopic.DURABILITY, AlterTopic.MIN_ISR), TopicConfig.NAMES.stream())
@@ -16,18 +16,15 @@ final class TopicAlteration {
     private TopicAlteration() {}
 
     /**
-     * The topic as it is to be.
+     * Returns the altered topic, or {@code before} if nothing changes.
      *
-     * @param before the topic as it is
-     * @param changes see {@link AlterTopic}
-     * @return the next value; the same one if nothing changes
-     * @throws IllegalArgumentException if a change is refused; the message says what, where, what to do
+     * @throws IllegalArgumentException with a message for the user, if a change is invalid
      */
     static TopicState altered(TopicState before, Map<String, String> changes) {
         for (String name : new TreeSet<>(changes.keySet())) {
             if (!KNOWN.contains(name)) {
                 throw new IllegalArgumentException(
-                        "unknown setting: topic=" + before.name() + ", setting=" + name + "; known are " + KNOWN);
+                        "unknown setting: topic=" + before.name() + ", setting=" + name + "; expected one of " + KNOWN);
             }
         }
         int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR));
@@ -53,7 +50,7 @@ final class TopicAlteration {
         }
         return Durability.named(text)
                 .orElseThrow(() -> new IllegalArgumentException("unknown durability: topic=" + before.name()
-                        + ", durability=" + text + "; known are " + Durability.NAMES));
+                        + ", durability=" + text + "; expected one of " + Durability.NAMES));
     }
 
     private static int minIsr(TopicState before, @Nullable String text) {
@@ -67,20 +64,14 @@ final class TopicAlteration {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
-            // Refused below, as a number out of range is.
+            // Rejected below, like a number out of range.
         }
         throw new IllegalArgumentException("out of range: topic=" + before.name() + ", " + AlterTopic.MIN_ISR + "='"
                 + text + "'; choose 1 to " + last + ", the topic's replication factor");
     }
 
-    /**
-     * Says that nothing changes.
-     *
-     * @param topic the topic
-     * @return what, where, what to do
-     */
     static String sameMessage(TopicState topic) {
-        return "the topic is configured like that already: topic=" + topic.name() + ", " + AlterTopic.MIN_ISR + "="
+        return "the topic already has these settings: topic=" + topic.name() + ", " + AlterTopic.MIN_ISR + "="
                 + topic.minIsr() + ", " + AlterTopic.DURABILITY + "=" + topic.durability() + ", config="
                 + topic.config().toMap();
     }

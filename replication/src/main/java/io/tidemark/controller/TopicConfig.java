@@ -6,38 +6,23 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * What a topic keeps differently from the brokers' defaults. Immutable.
+ * A topic's overrides of the broker defaults.
  *
- * @param retentionMs how long records are kept, milliseconds, {@link #NO_LIMIT} for ever; empty for the broker's
- *     {@code retention.ms}
- * @param retentionBytes how many bytes of a partition are kept at least when there are more, {@link #NO_LIMIT} for all;
- *     empty for the broker's {@code retention.bytes}
- * @param isUncleanElectionAllowed whether a replica that may lack committed records leads when nobody else can
+ * @param retentionMs how long records are kept, or {@link #NO_LIMIT}; empty for the broker's setting
+ * @param retentionBytes the size that retention trims a partition towards but never below, or {@link #NO_LIMIT}; empty
+ *     for the broker's setting
+ * @param isUncleanElectionAllowed whether a replica that may lack committed records can be elected as a last resort
  */
 public record TopicConfig(OptionalLong retentionMs, OptionalLong retentionBytes, boolean isUncleanElectionAllowed) {
-    /** Stands for no limit. */
     public static final long NO_LIMIT = -1;
-    /** Everything as the brokers have it. */
     public static final TopicConfig DEFAULT = new TopicConfig(OptionalLong.empty(), OptionalLong.empty(), false);
-    /** Name of {@link #retentionMs}. */
     public static final String RETENTION_MS = "retention.ms";
-    /** Name of {@link #retentionBytes}. */
     public static final String RETENTION_BYTES = "retention.bytes";
-    /** Name of {@link #isUncleanElectionAllowed}. */
     public static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
-    /** Names of all. */
     public static final List<String> NAMES = List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION);
-    /** Longest retention: a hundred years. */
+    /** 100 years. */
     static final long RETENTION_MS_MAX = 3_155_760_000_000L;
 
-    /**
-     * Checks the numbers.
-     *
-     * @param retentionMs how long records are kept
-     * @param retentionBytes how many bytes are kept
-     * @param isUncleanElectionAllowed whether records may be lost rather than nobody leads
-     * @throws IllegalArgumentException if a number is out of its range
-     */
     public TopicConfig {
         check(RETENTION_MS, retentionMs, RETENTION_MS_MAX);
         check(RETENTION_BYTES, retentionBytes, Long.MAX_VALUE - 1);
@@ -51,20 +36,18 @@ public record TopicConfig(OptionalLong retentionMs, OptionalLong retentionBytes,
     }
 
     /**
-     * This configuration with changes.
+     * Applies changes by setting name. An empty value restores the default; unknown names are ignored.
      *
-     * @param changes texts by name; an empty text stands for the broker's default again; other names are passed over
-     * @return the changed one
-     * @throws IllegalArgumentException if a value cannot be read or is out of its range; the message names it
+     * @throws IllegalArgumentException if a value is malformed or out of range
      */
     public TopicConfig with(Map<String, String> changes) {
         return new TopicConfig(
                 value(changes, RETENTION_MS, retentionMs),
                 value(changes, RETENTION_BYTES, retentionBytes),
-                model(changes, UNCLEAN_ELECTION, isUncleanElectionAllowed));
+                booleanValue(changes, UNCLEAN_ELECTION, isUncleanElectionAllowed));
     }
 
-    private static boolean model(Map<String, String> changes, String name, boolean before) {
+    private static boolean booleanValue(Map<String, String> changes, String name, boolean before) {
         String text = changes.get(name);
         if (text == null) {
             return before;
@@ -87,11 +70,7 @@ public record TopicConfig(OptionalLong retentionMs, OptionalLong retentionBytes,
         }
     }
 
-    /**
-     * What differs from the defaults.
-     *
-     * @return texts by name, sorted
-     */
+    /** Returns the overridden settings, sorted by name. */
     public Map<String, String> toMap() {
         Map<String, String> map = new TreeMap<>();
         retentionMs.ifPresent(value -> map.put(RETENTION_MS, Long.toString(value)));

@@ -6,37 +6,26 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The rules for new topics and new partitions: names, numbers, defaults, assignments, and the texts of refusals.
+ * Validation, defaults and error messages for new topics and partitions.
  *
- * <p>Names are safe as folder names and keys on every platform and back end. Numbers that are left open get defaults: 3
- * partitions, 3 replicas (1 while a single broker is running), a minimum of 2 in-sync replicas, of which never more are
- * demanded than there are replicas. Every replica needs a broker that is running now: a topic does not begin with
- * missing copies. That holds for an assignment that the user gives as well, which must also give every partition the
- * same number of replicas, on different brokers.
- *
- * <p>Pure functions.
+ * <p>Names must be valid directory names and keys on every platform and back end. Every replica needs a running broker,
+ * so that a partition never starts under-replicated. A manual assignment must also give each partition the same number
+ * of distinct brokers.
  */
 public final class TopicCreation {
-    /** Characters of a topic's name. */
     public static final int NAME_LENGTH_MAX = 249;
-    /** Partitions of a topic: so many that its metadata still fits well into one message. */
+    /** Keeps a topic's metadata well within one message. */
     public static final int PARTITIONS_MAX = 10_000;
-    /** Partitions if the request names no number. */
+
     public static final int PARTITIONS_DEFAULT = 3;
-    /** Replicas if the request names no number and more than one broker is running. */
+    /** Applies unless exactly one broker is running, in which case the default is 1. */
     public static final int REPLICATION_FACTOR_DEFAULT = 3;
-    /** Minimum of in-sync replicas if the request names no number. */
+
     public static final int MIN_ISR_DEFAULT = 2;
 
     private TopicCreation() {}
 
-    /**
-     * Tells why a topic cannot be created.
-     *
-     * @param request the wish
-     * @param running the brokers that are registered and running
-     * @return what is wrong and what to do; empty if nothing is
-     */
+    /** Returns why the topic cannot be created, or empty if it can. */
     public static Optional<String> rejection(CreateTopic request, List<BrokerRegistration> running) {
         String topic = request.name();
         Optional<String> name = nameRejection(topic);
@@ -65,15 +54,9 @@ public final class TopicCreation {
                 : Optional.empty();
     }
 
-    /**
-     * Tells why a topic cannot be given more partitions.
-     *
-     * @param request the wish
-     * @param topic the topic as it is
-     * @param running the brokers that are registered and running
-     * @return what is wrong and what to do; empty if nothing is
-     */
-    public static Optional<String> rejection(AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
+    /** Returns why the partitions cannot be added, or empty if they can. */
+    public static Optional<String> rejection(
+            AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
         int present = topic.partitions();
         if (request.partitions() < present) {
             return Optional.of("partitions cannot be removed: topic=" + topic.name() + ", partitions=" + present
@@ -98,14 +81,7 @@ public final class TopicCreation {
                 : Optional.empty();
     }
 
-    /**
-     * The topic that a checked request asks for.
-     *
-     * @param request the wish, for which {@link #rejection} had nothing to say
-     * @param topicId the new topic's id
-     * @param running number of brokers that are running
-     * @return the topic with defaults filled in
-     */
+    /** Fills in the defaults of a validated request, given the number of running brokers. */
     public static TopicState topic(CreateTopic request, UUID topicId, int running) {
         return new TopicState(
                         request.name(),
@@ -117,45 +93,21 @@ public final class TopicCreation {
                 .configured(request.config());
     }
 
-    /**
-     * The text for a name that is taken.
-     *
-     * @param name the topic's name
-     * @return what is wrong and what to do
-     */
     static String existsMessage(String name) {
-        return "topic exists: topic=" + name + "; choose another name, or use the topic that is there";
+        return "topic exists: topic=" + name + "; choose another name, or use the existing topic";
     }
 
-    /**
-     * The text for a name that nothing has.
-     *
-     * @param name the topic's name
-     * @return what is wrong and what to do
-     */
     static String unknownMessage(String name) {
         return "unknown topic: topic=" + name + "; check its name";
     }
 
-    /**
-     * The text for a topic that has its wanted number of partitions.
-     *
-     * @param topic the topic
-     * @return what is wrong and what to do
-     */
     static String enoughMessage(TopicState topic) {
-        return "the topic has so many partitions already: topic=" + topic.name() + ", partitions=" + topic.partitions()
-                + "; name the number that it is to have in the end, more than " + topic.partitions();
+        return "the topic already has this many partitions: topic=" + topic.name() + ", partitions="
+                + topic.partitions() + "; specify the new total, which must be more than " + topic.partitions();
     }
 
-    /**
-     * The text for a topic that is being changed.
-     *
-     * @param name the topic's name
-     * @return what is wrong and what to do
-     */
     static String busyMessage(String name) {
-        return "another change of the topic is under way: topic=" + name + "; try again when it is done";
+        return "another change of the topic is in progress: topic=" + name + "; try again when it is done";
     }
 
     private static Optional<String> assignmentRejection(
@@ -166,7 +118,7 @@ public final class TopicCreation {
             int replicationFactor,
             List<BrokerRegistration> running) {
         if (assignment.size() != partitions) {
-            return Optional.of("the assignment has another number of partitions: topic=" + topic + ", assigned="
+            return Optional.of("the assignment has the wrong number of partitions: topic=" + topic + ", assigned="
                     + assignment.size() + ", wanted=" + partitions + "; give brokers for each new partition");
         }
         List<Integer> ids = ids(running);
@@ -211,7 +163,7 @@ public final class TopicCreation {
                     + "...; choose at most " + NAME_LENGTH_MAX + " characters");
         }
         if (name.equals(".") || name.equals("..")) {
-            return Optional.of("invalid topic name: topic=" + name + "; '.' and '..' are names of folders");
+            return Optional.of("invalid topic name: topic=" + name + "; '.' and '..' are reserved directory names");
         }
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);

@@ -15,9 +15,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link ControllerCore} that decides about topics as a whole: which exist, and how new ones and new
- * partitions are placed. One change of a topic at a time: what comes meanwhile is told to wait, so that no change is
- * made from a value that is about to be replaced.
+ * Handles requests to create, expand, alter and delete topics. Each topic has at most one change in flight, so that no
+ * change is based on a value that is about to be replaced.
  */
 final class TopicRequestHandler {
     private final long controllerEpoch;
@@ -25,33 +24,22 @@ final class TopicRequestHandler {
     private final ControllerDecisions out;
     private final boolean isDeletionAllowed;
     private final Map<String, TopicState> topics = new TreeMap<>();
-    private final Map<Long, TopicChange> open = new HashMap<>();
+    private final Map<Long, TopicChange> inFlight = new HashMap<>();
     private final Set<String> changing = new HashSet<>();
     private final Map<UUID, TopicState> topicsById = new HashMap<>();
     private final Map<Long, TopicState> deletions = new HashMap<>();
-    /** Ids of topics that were deleted in this term: news of them that come late change nothing. */
+    /** Topics deleted in this term. Late updates for them are ignored. */
     private final Set<UUID> deleted = new HashSet<>();
 
-    /**
-     * Begins without topics.
-     *
-     * @param controllerEpoch the term; written into every record
-     * @param random chooses placements and topic ids
-     * @param out receiver of decisions
-     * @param isDeletionAllowed whether topics may be deleted
-     */
-    TopicRequestHandler(long controllerEpoch, RandomGenerator random, ControllerDecisions out, boolean isDeletionAllowed) {
+    TopicRequestHandler(
+            long controllerEpoch, RandomGenerator random, ControllerDecisions out, boolean isDeletionAllowed) {
         this.controllerEpoch = controllerEpoch;
         this.random = random;
         this.out = out;
         this.isDeletionAllowed = isDeletionAllowed;
     }
 
-    /**
-     * Takes a stored topic.
-     *
-     * @param topic the topic; an older value than the known one, or a deleted topic, changes nothing
-     */
+    /** Records a stored topic, unless it was deleted or a newer revision is known. */
     void known(TopicState topic) {
         if (deleted.contains(topic.topicId())) {
             return;
@@ -63,98 +51,66 @@ final class TopicRequestHandler {
         }
     }
 
-    /**
-     * A topic.
-     *
-     * @param name its name
-     * @return the topic, null if there is none
-     */
     @Nullable
     TopicState find(String name) {
         return topics.get(name);
     }
 
-    /**
-     * All topics, as targets.
-     *
-     * @return one per topic, for all its partitions
-     */
-    List<PartitionChanges.Target> everything() {
+    List<PartitionChanges.Target> allPartitions() {
         return topics.keySet().stream()
                 .map(name -> new PartitionChanges.Target(name, PartitionChanges.ALL_PARTITIONS, List.of()))
                 .toList();
     }
 
-    /**
-     * Decides on a new topic.
-     *
-     * @param requestId the request
-     * @param wish the topic
-     * @param brokers all registered brokers by id
-     */
-    void create(long requestId, CreateTopic wish, Map<Integer, BrokerRegistration> brokers) {
-        if (topics.containsKey(wish.name())) {
-            out.reply(requestId, new AdminResult.Exists(TopicCreation.existsMessage(wish.name())));
+    void create(long requestId, CreateTopic request, Map<Integer, BrokerRegistration> brokers) {
+        if (topics.containsKey(request.name())) {
+            out.reply(requestId, new AdminResult.Exists(TopicCreation.existsMessage(request.name())));
             return;
         }
-        if (changing.contains(wish.name())) {
-            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(wish.name())));
+        if (changing.contains(request.name())) {
+            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.name())));
             return;
         }
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> rejection = TopicCreation.rejection(wish, running);
+        Optional<String> rejection = TopicCreation.rejection(request, running);
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
             return;
         }
-        TopicState topic = TopicCreation.topic(wish, newTopicId(), running.size());
+        TopicState topic = TopicCreation.topic(request, newTopicId(), running.size());
         List<List<Integer>> assignment =
-                wish.assignment().isEmpty() ? place(wish.placement(), topic, 0, running) : wish.assignment();
+                request.assignment().isEmpty() ? place(request.placement(), topic, 0, running) : request.assignment();
         begin(requestId, topic, 0, assignment, brokers);
     }
 
-    /**
-     * Decides on more partitions of a topic.
-     *
-     * @param requestId the request
-     * @param wish the partitions
-     * @param brokers all registered brokers by id
-     */
-    void addPartitions(long requestId, AddPartitions wish, Map<Integer, BrokerRegistration> brokers) {
-        TopicState before = topics.get(wish.topic());
-        if (changing.contains(wish.topic())) {
-            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(wish.topic())));
+    void addPartitions(long requestId, AddPartitions request, Map<Integer, BrokerRegistration> brokers) {
+        TopicState before = topics.get(request.topic());
+        if (changing.contains(request.topic())) {
+            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.topic())));
             return;
         }
         if (before == null) {
-            out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(wish.topic())));
+            out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(request.topic())));
             return;
         }
-        if (wish.partitions() == before.partitions()) {
+        if (request.partitions() == before.partitions()) {
             out.reply(requestId, new AdminResult.NoChange(TopicCreation.enoughMessage(before)));
             return;
         }
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> rejection = TopicCreation.rejection(wish, before, running);
+        Optional<String> rejection = TopicCreation.rejection(request, before, running);
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
             return;
         }
-        TopicState topic = before.withPartitions(wish.partitions());
-        List<List<Integer>> assignment = wish.assignment().isEmpty()
-                ? place(wish.placement(), topic, before.partitions(), running)
-                : wish.assignment();
+        TopicState topic = before.withPartitions(request.partitions());
+        List<List<Integer>> assignment = request.assignment().isEmpty()
+                ? place(request.placement(), topic, before.partitions(), running)
+                : request.assignment();
         begin(requestId, topic, before.partitions(), assignment, brokers);
     }
 
-    /**
-     * Takes the news that a change is stored, and answers its request.
-     *
-     * @param requestId the request
-     * @param partitions number of stored records
-     * @return the change, null if it is not known
-     * @throws IllegalArgumentException if their number is not that of the new partitions
-     */
+    /** Replies to a request whose change was stored. Returns the change, or null if the request is unknown. */
     @Nullable
     TopicChange stored(long requestId, int partitions) {
         TopicChange change = end(requestId);
@@ -171,12 +127,7 @@ final class TopicRequestHandler {
         return change;
     }
 
-    /**
-     * Takes the news that a change was not stored, and answers its request.
-     *
-     * @param requestId the request
-     * @param reason what the service cannot take; empty if the name is taken or the topic was changed meanwhile
-     */
+    /** Fails a request. The reason is empty if the name is taken or the topic changed concurrently. */
     void notStored(long requestId, Optional<String> reason) {
         TopicChange change = end(requestId);
         if (change == null) {
@@ -192,25 +143,19 @@ final class TopicRequestHandler {
         }
     }
 
-    /**
-     * Decides on the configuration of a topic.
-     *
-     * @param requestId the request
-     * @param wish the changes
-     */
-    void alter(long requestId, AlterTopic wish) {
-        TopicState before = topics.get(wish.topic());
-        if (changing.contains(wish.topic())) {
-            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(wish.topic())));
+    void alter(long requestId, AlterTopic request) {
+        TopicState before = topics.get(request.topic());
+        if (changing.contains(request.topic())) {
+            out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.topic())));
             return;
         }
         if (before == null) {
-            out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(wish.topic())));
+            out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(request.topic())));
             return;
         }
         TopicState topic;
         try {
-            topic = TopicAlteration.altered(before, wish.changes());
+            topic = TopicAlteration.altered(before, request.changes());
         } catch (IllegalArgumentException rejected) {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
@@ -222,48 +167,34 @@ final class TopicRequestHandler {
         }
     }
 
-    /**
-     * A topic.
-     *
-     * @param topicId its id
-     * @return the topic, null if it is not known
-     */
     @Nullable
     TopicState find(UUID topicId) {
         return topicsById.get(topicId);
     }
 
-    /**
-     * Whether a topic would rather lose records than have nobody lead.
-     *
-     * @param topicId the topic's id
-     * @return false if it is not known
-     */
     boolean isUncleanElectionAllowed(UUID topicId) {
         TopicState topic = topicsById.get(topicId);
         return topic != null && topic.config().isUncleanElectionAllowed();
     }
 
-    /**
-     * Decides on the deletion of a topic.
-     *
-     * @param requestId the request
-     * @param wish the deletion
-     */
-    void delete(long requestId, DeleteTopic wish) {
-        String name = wish.topic();
+    void delete(long requestId, DeleteTopic request) {
+        String name = request.topic();
         TopicState topic = topics.get(name);
         if (!isDeletionAllowed) {
-            out.reply(requestId, new AdminResult.Rejected(TopicDeletion.forbiddenMessage(name)));
+            out.reply(
+                    requestId,
+                    new AdminResult.Rejected("topic deletion is disabled: topic=" + name
+                            + ", delete.topic.enable=false; set delete.topic.enable=true on the brokers to allow it"));
         } else if (changing.contains(name)) {
             out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(name)));
         } else if (topic == null) {
             out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(name)));
-        } else if (wish.topicId().isPresent() && !wish.topicId().get().equals(topic.topicId())) {
+        } else if (request.topicId().isPresent() && !request.topicId().get().equals(topic.topicId())) {
             out.reply(
                     requestId,
-                    new AdminResult.Unknown(
-                            TopicDeletion.otherIdMessage(topic, wish.topicId().get())));
+                    new AdminResult.Unknown("no such topic: topic=" + name + ", topicId="
+                            + request.topicId().get() + "; the topic of this name has topicId=" + topic.topicId()
+                            + " and was created later"));
         } else {
             deletions.put(requestId, topic);
             changing.add(name);
@@ -271,12 +202,7 @@ final class TopicRequestHandler {
         }
     }
 
-    /**
-     * Takes the news that a topic is deleted, and answers its request. The name is free from here on.
-     *
-     * @param requestId the request
-     * @return the topic, null if it is not known
-     */
+    /** Replies to a completed deletion and frees the name. Returns the topic, or null if the request is unknown. */
     @Nullable
     TopicState deleted(long requestId) {
         TopicState topic = deletions.remove(requestId);
@@ -292,12 +218,6 @@ final class TopicRequestHandler {
         return topic;
     }
 
-    /**
-     * Takes the news that a topic was not deleted, and answers its request.
-     *
-     * @param requestId the request
-     * @param reason what, where, what to do
-     */
     void notDeleted(long requestId, String reason) {
         TopicState topic = deletions.remove(requestId);
         if (topic != null) {
@@ -306,18 +226,12 @@ final class TopicRequestHandler {
         }
     }
 
-    /**
-     * Whether a topic was deleted in this term.
-     *
-     * @param topicId its id
-     * @return true from then on
-     */
     boolean isDeleted(UUID topicId) {
         return deleted.contains(topicId);
     }
 
     private @Nullable TopicChange end(long requestId) {
-        TopicChange change = open.remove(requestId);
+        TopicChange change = inFlight.remove(requestId);
         if (change != null) {
             changing.remove(change.topic().name());
         }
@@ -342,7 +256,7 @@ final class TopicRequestHandler {
             states.add(PartitionState.initial(replicas, isr, topic.minIsr(), topic.durability(), controllerEpoch));
         }
         TopicChange change = new TopicChange(topic, firstPartition, states);
-        open.put(requestId, change);
+        inFlight.put(requestId, change);
         changing.add(topic.name());
         out.storeTopic(requestId, change);
     }

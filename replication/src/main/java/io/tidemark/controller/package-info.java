@@ -1,10 +1,9 @@
 /**
- * The decisions of the controller as pure classes: placement of replicas, election of leaders, creation of topics, and
- * the view of the cluster that brokers and clients are given.
+ * Controller logic: replica placement, leader election and topic management. Internal: not part of the API.
  *
- * <p>Enter at {@link io.tidemark.controller.ControllerCore}. Classes here hold no coordination client, socket, clock or
- * thread; decisions go to {@link io.tidemark.controller.ControllerDecisions}. Owned by the conductor agent, but for
- * {@link io.tidemark.controller.ClusterImage}, which is immutable.
+ * <p>Start with {@link io.tidemark.controller.ControllerCore}. These classes use no coordination client, socket, clock
+ * or thread, and send their output to {@link io.tidemark.controller.ControllerDecisions}. The conductor agent owns all
+ * mutable state.
  */
 @NullMarked
 package io.tidemark.controller;

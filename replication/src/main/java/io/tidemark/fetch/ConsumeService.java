@@ -14,17 +14,16 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the reads of clients below the high watermark, and parks those for which there is nothing yet until the high
- * watermark moves or their wait ends. Owned by the progress stage.
+ * Serves consumer reads, parking each until the high watermark passes its offset or its wait expires. Owned by the
+ * progress stage.
  *
- * <p>The high watermark is taken once, before the log is read, and is the limit of the read: no byte at or above it
- * leaves the broker. An offset between it and the log end is no error but "not yet".
+ * <p>The high watermark is sampled before the log is read and bounds the read. An offset between the high watermark and
+ * the log end is not an error; the request waits.
  */
 public final class ConsumeService {
-    /** Longest time a read is parked, whatever the client asks for. */
     public static final int WAIT_MAX_MS = 60_000;
 
-    /** Most bytes in one reply, whatever the client asks for; a first batch that is larger comes whole. */
+    /** Caps the requested size. A larger first batch is still returned whole. */
     public static final int REPLY_BYTES_MAX = 8 * 1024 * 1024;
 
     private static final long NO_DEADLINE = Long.MAX_VALUE;
@@ -43,13 +42,7 @@ public final class ConsumeService {
     private int parkedCount;
     private long deadlineNs = NO_DEADLINE;
 
-    /**
-     * Creates a service with nothing parked.
-     *
-     * @param partitions that this broker has; changed by the owner of the lane
-     * @param faults is told of logs that failed
-     * @param parkedMax most reads parked at once; one more is answered with BACK_PRESSURE
-     */
+    /** Reads that would exceed {@code parkedMax} are rejected with BACK_PRESSURE. */
     public ConsumeService(PartitionMap<ServedPartition> partitions, PartitionFaults faults, int parkedMax) {
         this.partitions = partitions;
         this.faults = faults;
@@ -57,13 +50,6 @@ public final class ConsumeService {
         this.parkedMax = parkedMax;
     }
 
-    /**
-     * Takes a read: answers it at once, or parks it.
-     *
-     * @param requester who asked
-     * @param request checked, not read yet
-     * @param nowNs time of this batch
-     */
     public void onRequest(Requester requester, ConsumeRequestDecoder request, long nowNs) {
         ParkedConsume consume = pool.isEmpty() ? new ParkedConsume() : pool.removeLast();
         int waitMs = Math.min(Math.max(0, request.maxWaitMs()), WAIT_MAX_MS);
@@ -78,7 +64,7 @@ public final class ConsumeService {
         if (partition == null) {
             replyEmpty(consume, requester, null, ErrorCode.UNKNOWN_TOPIC);
             release(consume);
-        } else if (answer(consume, requester, partition, waitMs == 0)) {
+        } else if (tryReply(consume, requester, partition, waitMs == 0)) {
             release(consume);
         } else if (parkedCount >= parkedMax) {
             replyEmpty(consume, requester, partition, ErrorCode.BACK_PRESSURE);
@@ -88,11 +74,7 @@ public final class ConsumeService {
         }
     }
 
-    /**
-     * The high watermark of a partition moved; {@link #serve} will answer what waited for it.
-     *
-     * @param partition in which it moved
-     */
+    /** Marks the partition's parked reads for the next {@link #serve}. */
     public void onHighWatermark(ServedPartition partition) {
         if (!partition.parked.isEmpty() && !partition.listedMoved) {
             partition.listedMoved = true;
@@ -100,44 +82,30 @@ public final class ConsumeService {
         }
     }
 
-    /**
-     * The role or the epoch of a partition changed: what waits for it is judged anew at the end of the batch.
-     *
-     * @param partition that changed
-     */
     public void onRoleChanged(ServedPartition partition) {
         onHighWatermark(partition);
     }
 
-    /**
-     * Answers what waited for the partitions that moved.
-     *
-     * @return number of replies sent
-     */
+    /** Completes parked reads of the partitions that changed, and returns the number of replies. */
     public int serve() {
         int replies = 0;
         for (int i = 0; i < moved.size(); i++) {
             ServedPartition partition = moved.get(i);
             partition.listedMoved = false;
-            replies += answerParked(partition, Long.MIN_VALUE);
+            replies += completeParked(partition, Long.MIN_VALUE);
         }
         moved.clear();
         return replies;
     }
 
-    /**
-     * Answers reads whose wait has ended.
-     *
-     * @param nowNs time of this batch
-     * @return number of replies sent
-     */
+    /** Completes expired reads and returns the number of replies. */
     public int onTime(long nowNs) {
         if (nowNs < deadlineNs) {
             return 0;
         }
         int replies = 0;
         for (int i = 0; i < withParked.size(); i++) {
-            replies += answerParked(withParked.get(i), nowNs);
+            replies += completeParked(withParked.get(i), nowNs);
         }
         deadlineNs = NO_DEADLINE;
         int kept = 0;
@@ -156,20 +124,11 @@ public final class ConsumeService {
         return replies;
     }
 
-    /**
-     * When {@link #onTime} has something to do next, or earlier.
-     *
-     * @return the time, {@link Long#MAX_VALUE} if nothing is parked
-     */
+    /** Returns a time no later than the next expiry, or {@link Long#MAX_VALUE}. */
     public long deadlineNs() {
         return deadlineNs;
     }
 
-    /**
-     * Drops what a closed connection waits for.
-     *
-     * @param requester whose connection was closed
-     */
     public void onClosed(Requester requester) {
         for (int i = 0; i < withParked.size(); i++) {
             ArrayList<ParkedConsume> parked = withParked.get(i).parked;
@@ -186,11 +145,6 @@ public final class ConsumeService {
         }
     }
 
-    /**
-     * Answers everything that is parked with an error, because the lane serves nobody any more.
-     *
-     * @param code of the error
-     */
     public void failAll(ErrorCode code) {
         for (int i = 0; i < withParked.size(); i++) {
             ServedPartition partition = withParked.get(i);
@@ -213,24 +167,12 @@ public final class ConsumeService {
         deadlineNs = NO_DEADLINE;
     }
 
-    /**
-     * Answers a request with an error at once.
-     *
-     * @param requester who asked
-     * @param correlationId of the request
-     * @param code of the error
-     */
-    public void refuse(Requester requester, long correlationId, ErrorCode code) {
+    public void reject(Requester requester, long correlationId, ErrorCode code) {
         ParkedConsume consume = new ParkedConsume();
         consume.correlationId = correlationId;
         replyEmpty(consume, requester, null, code);
     }
 
-    /**
-     * Number of reads that wait.
-     *
-     * @return 0 or more
-     */
     public int parkedCount() {
         return parkedCount;
     }
@@ -246,14 +188,14 @@ public final class ConsumeService {
         }
     }
 
-    private int answerParked(ServedPartition partition, long nowNs) {
+    private int completeParked(ServedPartition partition, long nowNs) {
         int kept = 0;
         ArrayList<ParkedConsume> parked = partition.parked;
         int size = parked.size();
         for (int i = 0; i < size; i++) {
             ParkedConsume consume = parked.get(i);
             Requester requester = consume.requester;
-            if (requester == null || answer(consume, requester, partition, nowNs >= consume.deadlineNs)) {
+            if (requester == null || tryReply(consume, requester, partition, nowNs >= consume.deadlineNs)) {
                 if (requester != null) {
                     unpark(consume, requester);
                 }
@@ -280,15 +222,15 @@ public final class ConsumeService {
         }
     }
 
-    /** Sends what can be said now; false if the read has to wait. */
-    private boolean answer(ParkedConsume consume, Requester requester, ServedPartition partition, boolean waitIsOver) {
+    /** Returns false if the read must keep waiting. */
+    private boolean tryReply(ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
         PartitionLeader leader = partition.leader();
         ErrorCode code = checkEpoch(consume, partition, leader);
         if (code != ErrorCode.NONE || leader == null) {
             replyEmpty(consume, requester, partition, code);
             return true;
         }
-        if (endOfCommonPart(consume, partition) != null) {
+        if (findDivergence(consume, partition) != null) {
             replyEmpty(consume, requester, partition, ErrorCode.RECORDS_LOST);
             return true;
         }
@@ -300,23 +242,18 @@ public final class ConsumeService {
         }
         if (consume.fetchOffset < highWatermark) {
             return replyData(consume, requester, partition, highWatermark)
-                    || replyIfOver(consume, requester, partition, waitIsOver);
+                    || replyIfExpired(consume, requester, partition, expired);
         }
-        return replyIfOver(consume, requester, partition, waitIsOver);
+        return replyIfExpired(consume, requester, partition, expired);
     }
 
     /**
-     * Where what the reader has read and this log part, if it has read records that this leader does not have, as after
-     * the election of a replica that lacked some. The log then ends the epoch that the reader read last before the
-     * reader's position, or does not know it at all. Only who has not read in the present epoch is looked at, so that
-     * this costs nothing in the long run.
+     * Detects a consumer that has read records this leader lacks, as after an unclean election (KIP-320). Consumers
+     * that have already read from the current epoch skip the lookup.
      *
-     * <p>Source: KIP-320.
-     *
-     * @return the last epoch that both know and its end in this log; null if the reader has read nothing else than what
-     *     is there, or was deleted by now
+     * @return the last common epoch and its end in this log, or null if no divergence can be detected
      */
-    private static @Nullable EpochEnd endOfCommonPart(ParkedConsume consume, ServedPartition partition) {
+    private static @Nullable EpochEnd findDivergence(ParkedConsume consume, ServedPartition partition) {
         int epoch = consume.lastFetchedEpoch;
         if (epoch < 0 || epoch >= partition.leaderEpoch()) {
             return null;
@@ -326,12 +263,12 @@ public final class ConsumeService {
         return isUnknown || end.endOffset() < consume.fetchOffset ? end : null;
     }
 
-    private boolean replyIfOver(
-            ParkedConsume consume, Requester requester, ServedPartition partition, boolean waitIsOver) {
-        if (waitIsOver) {
+    private boolean replyIfExpired(
+            ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
+        if (expired) {
             replyEmpty(consume, requester, partition, ErrorCode.NONE);
         }
-        return waitIsOver;
+        return expired;
     }
 
     private static ErrorCode checkEpoch(
@@ -362,7 +299,7 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (corruption.isGivenUp(partition, slice)) {
+        if (corruption.fenceIfCorrupt(partition, slice)) {
             slice.close();
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
@@ -383,7 +320,7 @@ public final class ConsumeService {
     private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code) {
         PartitionLeader leader = partition == null ? null : partition.leader();
         EpochEnd common =
-                partition == null || code != ErrorCode.RECORDS_LOST ? null : endOfCommonPart(consume, partition);
+                partition == null || code != ErrorCode.RECORDS_LOST ? null : findDivergence(consume, partition);
         writer.consumeReply()
                 .correlationId(consume.correlationId)
                 .code(code.code())

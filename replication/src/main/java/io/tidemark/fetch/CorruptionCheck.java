@@ -6,39 +6,31 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 
 /**
- * Looks at bytes that are about to be sent: a disk may give others than it was given. Only the first batch is summed.
- * Whoever gets a damaged one asks again at its offset, and then it is the first. Owned by the progress stage.
+ * Verifies the checksum of the first batch of a slice before it is sent. A receiver that finds a later batch corrupt
+ * fetches again from its offset, which makes it the first. Owned by the progress stage.
  */
 final class CorruptionCheck {
     private final PartitionFaults faults;
     private final RecordBatch batch = new RecordBatch();
 
-    /**
-     * Creates a check.
-     *
-     * @param faults is told of damage
-     */
     CorruptionCheck(PartitionFaults faults) {
         this.faults = faults;
     }
 
     /**
-     * Whether the first batch is damaged, and the partition is given up for that.
-     *
-     * @param partition whose bytes they are
-     * @param slice with a lease, which stays the caller's
-     * @return false too if no other replica could take over: then the receiver finds the damage
+     * Returns true if the first batch is corrupt and the partition will be fenced. If no other replica can take over,
+     * returns false and leaves detection to the receiver. The caller keeps the slice's lease.
      */
-    boolean isGivenUp(ServedPartition partition, LogSlice slice) {
+    boolean fenceIfCorrupt(ServedPartition partition, LogSlice slice) {
         try {
             batch.wrap(slice.buffer(), slice.index(), slice.length());
             batch.ensureValid();
             return false;
         } catch (InvalidBatchException e) {
-            return faults.onDamage(
+            return faults.onCorruption(
                     partition,
                     new CorruptLogException(
-                            "stored batch is damaged: partition=" + partition.id + ", offset=" + slice.baseOffset()
+                            "stored batch is corrupt: partition=" + partition.id + ", offset=" + slice.baseOffset()
                                     + ", cause=" + e.getMessage(),
                             e));
         }

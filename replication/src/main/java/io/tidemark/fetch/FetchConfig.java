@@ -1,15 +1,13 @@
 package io.tidemark.fetch;
 
 /**
- * Settings of replication traffic. Immutable.
+ * Settings for replica fetches.
  *
- * @param maxWaitMs how long a follower lets its fetch be parked
- * @param maxBytes payload that a follower asks for at once; a first batch that is larger comes whole
- * @param connectTimeoutNs longest time that connecting to a leader may take
- * @param replyTimeoutNs how long after {@code maxWaitMs} a missing reply means that the connection is dead
- * @param backOffMinNs first pause before a leader is connected again, doubled with each failure
- * @param backOffMaxNs longest such pause
- * @param partitionBackOffNs pause before a partition whose fetch failed is asked for again
+ * @param maxWaitMs how long the leader may park a fetch
+ * @param maxBytes the payload limit of a reply; a larger first batch is still returned whole
+ * @param replyTimeoutNs how long after {@code maxWaitMs} a connection without a reply is closed
+ * @param backOffMinNs the initial reconnect backoff, doubled after each failure
+ * @param partitionBackOffNs the delay before a partition is fetched again after an error
  */
 public record FetchConfig(
         int maxWaitMs,
@@ -21,17 +19,6 @@ public record FetchConfig(
         long partitionBackOffNs) {
     private static final long MILLISECOND_NS = 1_000_000L;
 
-    /**
-     * Checks the values.
-     *
-     * @param maxWaitMs how long a follower lets its fetch be parked
-     * @param maxBytes payload that a follower asks for at once
-     * @param connectTimeoutNs longest time that connecting to a leader may take
-     * @param replyTimeoutNs how long after {@code maxWaitMs} a missing reply means that the connection is dead
-     * @param backOffMinNs first pause before a leader is connected again
-     * @param backOffMaxNs longest such pause
-     * @param partitionBackOffNs pause before a partition whose fetch failed is asked for again
-     */
     public FetchConfig {
         if (maxWaitMs < 0
                 || maxBytes <= 0
@@ -43,16 +30,10 @@ public record FetchConfig(
             throw new IllegalArgumentException("bad fetch settings: maxWaitMs=" + maxWaitMs + ", maxBytes=" + maxBytes
                     + ", connectTimeoutNs=" + connectTimeoutNs + ", replyTimeoutNs=" + replyTimeoutNs
                     + ", backOffMinNs=" + backOffMinNs + ", backOffMaxNs=" + backOffMaxNs + ", partitionBackOffNs="
-                    + partitionBackOffNs + "; times and sizes are above 0, and the least pause is not above the"
-                    + " longest");
+                    + partitionBackOffNs + "; times and sizes must be positive, and backOffMinNs at most backOffMaxNs");
         }
     }
 
-    /**
-     * Defaults: waits of 500 ms, replies of 1 MiB, pauses of 20 ms to 1 s.
-     *
-     * @return the defaults
-     */
     public static FetchConfig defaults() {
         return new FetchConfig(
                 500,

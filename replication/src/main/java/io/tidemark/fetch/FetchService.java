@@ -18,28 +18,22 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The leader's side of replication: keeps an incremental session per follower connection, takes each fetch as
- * acknowledgement, as question about divergence and as request for data, parks it if there is nothing to say and
- * answers it at the end of a batch of events. Owned by the progress stage.
+ * The leader side of replication. Keeps an incremental fetch session per follower connection. Each fetch is checked for
+ * divergence, acknowledges the records below its offset, and is parked until there is data or an error. Replies are
+ * sent at the end of a batch of events. Owned by the progress stage.
  *
- * <p>The cost of a batch is that of the partitions that changed in it. Partitions with data are served in the order
- * in which they became ready; one that did not fit is first in the next reply. A failing partition gets an error
- * code in the reply and stops no other.
+ * <p>Work per batch is proportional to the partitions that changed. Partitions are served in the order they became
+ * ready, so one that did not fit comes first in the next reply. An error in one does not affect the others.
  *
- * <p>News of a high watermark alone answers no parked fetch: it rides on the next reply, at the latest on the one at
- * the end of the wait.
- *
- * <p>A request that comes while another is parked takes its place; only the newest is answered.
+ * <p>A new high watermark alone does not complete a parked fetch; it is included in the next reply. A new request
+ * replaces a parked one, which gets no reply.
  */
 public final class FetchService {
-    /** Most partitions in one reply. */
     public static final int REPLY_PARTITIONS_MAX = 1024;
 
-    /** Longest time a fetch is parked, whatever the follower asks for. */
     public static final int WAIT_MAX_MS = 60_000;
 
     private static final long NO_DEADLINE = Long.MAX_VALUE;
-    /** No request has this sequence. */
     private static final int NO_SEQUENCE = -1;
 
     private static final long MILLISECOND_NS = 1_000_000L;
@@ -56,13 +50,6 @@ public final class FetchService {
     private int chosenCount;
     private int sliceCount;
 
-    /**
-     * Creates a service without sessions.
-     *
-     * @param partitions that this broker has; changed by the owner of the lane
-     * @param faults is told of logs that failed
-     * @param replyCounter counts replies
-     */
     public FetchService(PartitionMap<ServedPartition> partitions, PartitionFaults faults, AtomicLong replyCounter) {
         this.partitions = partitions;
         this.faults = faults;
@@ -73,25 +60,12 @@ public final class FetchService {
         }
     }
 
-    /**
-     * Opens the session of a follower's connection.
-     *
-     * @param connection that its Hello came on
-     * @param broker id of the follower
-     * @param incarnation of the follower
-     * @return the session, empty
-     */
     public FetchSession open(Connection connection, int broker, long incarnation) {
         FetchSession session = new FetchSession(connection, broker, incarnation);
         sessions.add(session);
         return session;
     }
 
-    /**
-     * Ends a session whose connection is closed.
-     *
-     * @param session to end
-     */
     public void close(FetchSession session) {
         session.closed = true;
         session.waiting = false;
@@ -99,16 +73,12 @@ public final class FetchService {
         session.entries.forEach(this::detach);
         session.entries.clear();
         session.ready.clear();
-        session.news.clear();
+        session.offsetUpdates.clear();
     }
 
     /**
-     * Evidence says that a follower's process is dead. If it is not, its next request is refused, so that it names all
-     * its partitions again: only that tells their leaders that it lives, and nothing else would make it name one to
-     * which nobody appends.
-     *
-     * @param broker id of the follower
-     * @param incarnation the dead one; all lower ones are dead too
+     * Invalidates the sessions of a follower reported dead, up to the given incarnation. If the report is false, the
+     * follower must then send a full fetch, which shows the leaders of idle partitions that it is alive.
      */
     public void onPeerDead(int broker, long incarnation) {
         for (int i = 0; i < sessions.size(); i++) {
@@ -119,13 +89,7 @@ public final class FetchService {
         }
     }
 
-    /**
-     * Takes a fetch request: judges every partition that it mentions. The reply is sent by {@link #serve}.
-     *
-     * @param session of its connection
-     * @param request checked, not read yet
-     * @param nowNs time of this batch
-     */
+    /** Validates each partition of a request. {@link #serve} sends the reply. */
     public void onRequest(FetchSession session, FetchRequestDecoder request, long nowNs) {
         session.correlationId = request.correlationId();
         if (request.brokerId() != session.broker || request.incarnation() != session.incarnation) {
@@ -137,7 +101,7 @@ public final class FetchService {
             session.entries.forEach(this::detach);
             session.entries.clear();
             session.ready.clear();
-            session.news.clear();
+            session.offsetUpdates.clear();
         } else if (sequence != session.nextSequence) {
             session.nextSequence = NO_SEQUENCE;
             replyError(session, ErrorCode.INVALID_FETCH_SESSION);
@@ -154,7 +118,7 @@ public final class FetchService {
             entry.lastFetchedEpoch = p.lastFetchedEpoch();
             entry.armed = true;
             entry.forgetSent();
-            judge(entry, nowNs);
+            evaluate(entry, nowNs);
         }
         for (FetchRequestDecoder.ForgottenDecoder f : request.forgotten()) {
             FetchEntry entry = session.entries.remove(f.topicIdHigh(), f.topicIdLow(), f.partition());
@@ -167,11 +131,6 @@ public final class FetchService {
         }
     }
 
-    /**
-     * Records were appended to a partition: its armed fetches have data.
-     *
-     * @param partition that grew
-     */
     public void onAppended(ServedPartition partition) {
         ArrayList<FetchEntry> entries = partition.entries;
         for (int i = 0; i < entries.size(); i++) {
@@ -185,34 +144,24 @@ public final class FetchService {
         }
     }
 
-    /**
-     * The high watermark or the log start moved.
-     *
-     * @param partition in which it moved
-     */
-    public void onNews(ServedPartition partition) {
+    /** Called when the high watermark or log start offset changes. */
+    public void onOffsetUpdate(ServedPartition partition) {
         ArrayList<FetchEntry> entries = partition.entries;
         for (int i = 0; i < entries.size(); i++) {
             FetchEntry entry = entries.get(i);
             if (entry.armed && entry.code == ErrorCode.NONE) {
-                entry.session.makeNews(entry);
+                entry.session.queueOffsetUpdate(entry);
             }
         }
     }
 
-    /**
-     * The role or the epoch of a partition changed: every armed fetch of it is judged anew, and answered with an
-     * error unless it was asked in the new epoch.
-     *
-     * @param partition that changed
-     * @param nowNs time of this batch
-     */
+    /** Validates armed entries again after a role or epoch change. Those of another epoch get an error. */
     public void onRoleChanged(ServedPartition partition, long nowNs) {
         ArrayList<FetchEntry> entries = partition.entries;
         for (int i = 0; i < entries.size(); i++) {
             FetchEntry entry = entries.get(i);
             if (entry.armed) {
-                judge(entry, nowNs);
+                evaluate(entry, nowNs);
                 if (entry.ready && entry.session.waiting && !toServe.contains(entry.session)) {
                     toServe.add(entry.session);
                 }
@@ -220,12 +169,7 @@ public final class FetchService {
         }
     }
 
-    /**
-     * Answers the parked fetches that have something to say.
-     *
-     * @param nowNs time of this batch
-     * @return number of replies sent
-     */
+    /** Completes parked fetches that have data or errors, and returns the number of replies. */
     public int serve(long nowNs) {
         int replies = 0;
         for (int i = 0; i < toServe.size(); i++) {
@@ -238,12 +182,7 @@ public final class FetchService {
         return replies;
     }
 
-    /**
-     * Answers fetches whose wait has ended.
-     *
-     * @param nowNs time of this batch
-     * @return number of replies sent
-     */
+    /** Completes expired fetches and returns the number of replies. */
     public int onTime(long nowNs) {
         int replies = 0;
         for (int i = 0; i < sessions.size(); i++) {
@@ -255,11 +194,7 @@ public final class FetchService {
         return replies;
     }
 
-    /**
-     * When {@link #onTime} has something to do next.
-     *
-     * @return the time, {@link Long#MAX_VALUE} if nothing is parked
-     */
+    /** Returns the time of the next expiry, or {@link Long#MAX_VALUE}. */
     public long deadlineNs() {
         long deadlineNs = NO_DEADLINE;
         for (int i = 0; i < sessions.size(); i++) {
@@ -271,7 +206,6 @@ public final class FetchService {
         return deadlineNs;
     }
 
-    /** Closes every follower's connection, because the lane serves nobody any more. */
     public void closeAll() {
         for (FetchSession session : new ArrayList<>(sessions)) {
             session.connection.close();
@@ -279,29 +213,29 @@ public final class FetchService {
         toServe.clear();
     }
 
-    private void judge(FetchEntry entry, long nowNs) {
+    private void evaluate(FetchEntry entry, long nowNs) {
         ErrorCode code = check(entry, nowNs);
         ServedPartition partition = entry.partition;
         if (code == ErrorCode.DIVERGED && partition != null) {
-            entry.answerDiverged(partition.log.endOffsetForEpoch(entry.lastFetchedEpoch));
+            entry.setDiverged(partition.log.endOffsetForEpoch(entry.lastFetchedEpoch));
         } else {
-            entry.answer(code);
+            entry.setResult(code);
         }
         if (partition == null || entry.code != ErrorCode.NONE) {
             entry.session.makeReady(entry);
         } else if (entry.fetchOffset < partition.log.logEndOffset()) {
             entry.session.makeReady(entry);
         } else {
-            noteNews(entry, partition);
+            queueIfOffsetsChanged(entry, partition);
         }
     }
 
-    private void noteNews(FetchEntry entry, ServedPartition partition) {
+    private void queueIfOffsetsChanged(FetchEntry entry, ServedPartition partition) {
         PartitionLeader leader = partition.leader();
         if (leader != null
                 && (leader.highWatermark() != entry.sentHighWatermark
                         || partition.log.logStartOffset() != entry.sentLogStartOffset)) {
-            entry.session.makeNews(entry);
+            entry.session.queueOffsetUpdate(entry);
         }
     }
 
@@ -317,9 +251,9 @@ public final class FetchService {
                     : entry.leaderEpoch < partition.leaderEpoch() ? ErrorCode.STALE_EPOCH : ErrorCode.NOT_LEADER;
         }
         if (entry.leaderEpoch == partition.leaderEpoch()) {
-            ErrorCode place = checkPlace(entry, partition);
-            if (place != ErrorCode.NONE) {
-                return place;
+            ErrorCode position = checkPosition(entry, partition);
+            if (position != ErrorCode.NONE) {
+                return position;
             }
         }
         FetchCheck result = leader.onFollowerFetch(
@@ -333,14 +267,14 @@ public final class FetchService {
         };
     }
 
-    /** Whether the follower's log is a prefix of the leader's. A log start above its end wins over a divergence. */
-    private static ErrorCode checkPlace(FetchEntry entry, ServedPartition partition) {
+    /** Checks that the follower's log is a prefix of the leader's. OFFSET_OUT_OF_RANGE takes precedence. */
+    private static ErrorCode checkPosition(FetchEntry entry, ServedPartition partition) {
         if (entry.fetchOffset < partition.log.logStartOffset()) {
             return ErrorCode.OFFSET_OUT_OF_RANGE;
         }
         Log log = partition.log;
         int last = entry.lastFetchedEpoch;
-        // The epoch that goes on here ends with the log: the usual case needs no answer of the log's history.
+        // Fast path: the latest epoch ends at the log end, so no epoch lookup is needed.
         boolean diverges = last == log.latestEpoch()
                 ? PartitionLeader.diverges(last, entry.fetchOffset, last, log.logEndOffset())
                 : diverges(entry, log.endOffsetForEpoch(last));
@@ -351,16 +285,16 @@ public final class FetchService {
         return PartitionLeader.diverges(entry.lastFetchedEpoch, entry.fetchOffset, known.epoch(), known.endOffset());
     }
 
-    /** Sends a reply if there is data or an error, or, at the end of the wait, whatever there is. */
-    private boolean reply(FetchSession session, boolean waitIsOver) {
+    /** Replies if there is data or an error, or the wait has expired. */
+    private boolean reply(FetchSession session, boolean expired) {
         chosenCount = 0;
         sliceCount = 0;
         try {
             choose(session);
-            if (chosenCount == 0 && !waitIsOver) {
+            if (chosenCount == 0 && !expired) {
                 return false;
             }
-            chooseNews(session);
+            chooseOffsetUpdates(session);
             session.waiting = false;
             encode(session);
             session.connection.send(writer.buffer(), 0, writer.length(), slices, sliceCount);
@@ -394,7 +328,7 @@ public final class FetchService {
         }
     }
 
-    /** Leases the next slice for an entry; false if there is nothing to say about it after all. */
+    /** Leases a slice for the entry. Returns false if it has neither data nor an error. */
     private boolean read(FetchEntry entry, int maxBytes) {
         ServedPartition partition = entry.partition;
         if (partition == null) {
@@ -408,17 +342,17 @@ public final class FetchService {
                 return false;
             }
         } catch (OffsetOutOfRangeException e) {
-            // The log start moved on since the fetch was judged.
-            entry.answer(ErrorCode.OFFSET_OUT_OF_RANGE);
+            // The log start advanced after the fetch was validated.
+            entry.setResult(ErrorCode.OFFSET_OUT_OF_RANGE);
             return true;
         } catch (StorageException e) {
             faults.onFault(partition, e);
-            entry.answer(ErrorCode.STORAGE_ERROR);
+            entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }
-        if (entry.fetchOffset == entry.sentDataAt && corruption.isGivenUp(partition, slice)) {
+        if (entry.fetchOffset == entry.sentDataAt && corruption.fenceIfCorrupt(partition, slice)) {
             slice.close();
-            entry.answer(ErrorCode.STORAGE_ERROR);
+            entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }
         sliceCount++;
@@ -426,10 +360,10 @@ public final class FetchService {
         return true;
     }
 
-    private void chooseNews(FetchSession session) {
-        while (!session.news.isEmpty() && chosenCount < REPLY_PARTITIONS_MAX) {
-            FetchEntry entry = session.news.removeFirst();
-            entry.hasNews = false;
+    private void chooseOffsetUpdates(FetchSession session) {
+        while (!session.offsetUpdates.isEmpty() && chosenCount < REPLY_PARTITIONS_MAX) {
+            FetchEntry entry = session.offsetUpdates.removeFirst();
+            entry.offsetUpdateQueued = false;
             ServedPartition partition = entry.partition;
             if (entry.armed && entry.code == ErrorCode.NONE && !isChosen(entry) && partition != null) {
                 PartitionLeader leader = partition.leader();

@@ -11,8 +11,8 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of replication: one {@link LeaderConnection} per lane of a leader, made when the first
- * partition is followed there and closed with the last. Owned by the lane's thread.
+ * The follower side of replication. Keeps one {@link LeaderConnection} per leader lane, for as long as a partition is
+ * followed there. Owned by the lane's thread.
  */
 public final class FollowerFetcher {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
@@ -20,7 +20,7 @@ public final class FollowerFetcher {
     private final FetchConfig config;
     private final Transport transport;
     private final ReplicaSink sink;
-    /** By {@link #keyOf}. */
+    /** Keyed by {@link #keyOf}. */
     private final Long2ObjectHashMap<LeaderConnection> leaders = new Long2ObjectHashMap<>();
 
     private final ArrayList<LeaderConnection> list = new ArrayList<>();
@@ -30,25 +30,13 @@ public final class FollowerFetcher {
     private @Nullable Replica self;
     private String clusterId = "";
 
-    /**
-     * Creates a fetcher that follows nothing.
-     *
-     * @param config settings
-     * @param transport to connect through
-     * @param sink that takes what comes
-     */
     public FollowerFetcher(FetchConfig config, Transport transport, ReplicaSink sink) {
         this.config = config;
         this.transport = transport;
         this.sink = sink;
     }
 
-    /**
-     * Takes this broker's identity; connections are made from now on.
-     *
-     * @param newSelf this broker in its current incarnation
-     * @param newClusterId said in each Hello
-     */
+    /** Sets the identity sent in handshakes and enables connections. */
     public void onRegistered(Replica newSelf, String newClusterId) {
         closeAll();
         self = newSelf;
@@ -61,12 +49,6 @@ public final class FollowerFetcher {
         closeAll();
     }
 
-    /**
-     * Takes the registered brokers, with their addresses.
-     *
-     * @param live all registered brokers
-     * @param nowNs time of this batch
-     */
     public void onBrokers(List<BrokerRegistration> live, long nowNs) {
         brokers = live;
         for (int i = 0; i < list.size(); i++) {
@@ -75,7 +57,7 @@ public final class FollowerFetcher {
             leader.addMovedTo(moved);
         }
         for (int i = 0; i < moved.size(); i++) {
-            // A leader that was started anew may have another number of lanes.
+            // A restarted leader may have a different number of lanes.
             FollowedPartition partition = moved.get(i);
             LeaderConnection leader = partition.leader;
             if (leader != null) {
@@ -85,14 +67,7 @@ public final class FollowerFetcher {
         moved.clear();
     }
 
-    /**
-     * Follows a partition's leader in an epoch, from the end of the log on.
-     *
-     * @param partition to follow
-     * @param leaderBroker id of the leader
-     * @param leaderEpoch to ask in
-     * @param nowNs time of this batch
-     */
+    /** Starts fetching from the local log end. */
     public void follow(FollowedPartition partition, int leaderBroker, int leaderEpoch, long nowNs) {
         BrokerRegistration registration = registrationOf(leaderBroker);
         int lane = registration == null ? 0 : laneOf(partition, registration);
@@ -111,14 +86,10 @@ public final class FollowerFetcher {
         partition.leaderEpoch = leaderEpoch;
         partition.backingOff = false;
         partition.held = false;
-        leader.mention(partition);
+        leader.enqueue(partition);
     }
 
-    /**
-     * Ceases to follow a partition; answers that are on their way are dropped.
-     *
-     * @param partition to leave
-     */
+    /** Stops fetching. Replies in flight are dropped. */
     public void unfollow(FollowedPartition partition) {
         LeaderConnection leader = partition.leader;
         if (leader != null) {
@@ -130,49 +101,30 @@ public final class FollowerFetcher {
         }
     }
 
-    /**
-     * A log was forced: its partition is asked for if it waited for that.
-     *
-     * @param partition whose log it is
-     */
+    /** Resumes a partition that was waiting for an fsync. */
     public void onFlushed(FollowedPartition partition) {
         LeaderConnection leader = partition.leader;
         if (partition.held && leader != null) {
             partition.held = false;
-            leader.mention(partition);
+            leader.enqueue(partition);
         }
     }
 
-    /**
-     * Has a partition asked for at once, whether or not there is something to fetch.
-     *
-     * @param partition that is followed, or not
-     */
-    public void askAgain(FollowedPartition partition) {
+    /** Includes the partition in the next request even if its position is unchanged. */
+    public void refetch(FollowedPartition partition) {
         LeaderConnection leader = partition.leader;
         if (leader != null && !partition.backingOff) {
-            leader.mention(partition);
+            leader.enqueue(partition);
         }
     }
 
-    /**
-     * Sends what the events of this batch changed.
-     *
-     * @param nowNs time of this batch
-     */
     public void onBatchEnd(long nowNs) {
         for (int i = 0; i < list.size(); i++) {
             list.get(i).onBatchEnd(nowNs);
         }
     }
 
-    /**
-     * Does what is due: connects again, asks again for partitions that backed off, gives up silent connections,
-     * closes unused ones.
-     *
-     * @param nowNs the time
-     * @return number of things done
-     */
+    /** Handles backoffs and timeouts, closes unused connections, and returns the work count. */
     public int onTime(long nowNs) {
         int work = endBackOffs(nowNs);
         int kept = 0;
@@ -191,11 +143,7 @@ public final class FollowerFetcher {
         return work;
     }
 
-    /**
-     * When {@link #onTime} has something to do next.
-     *
-     * @return the time, {@link Long#MAX_VALUE} if nothing is due
-     */
+    /** Returns when {@link #onTime} is next due, or {@link Long#MAX_VALUE}. */
     public long deadlineNs() {
         long deadlineNs = NO_DEADLINE;
         for (int i = 0; i < backingOff.size(); i++) {
@@ -214,12 +162,6 @@ public final class FollowerFetcher {
         }
     }
 
-    /**
-     * Has a partition asked for again after a pause.
-     *
-     * @param partition whose fetch failed
-     * @param nowNs time of this batch
-     */
     void backOff(FollowedPartition partition, long nowNs) {
         partition.backOffUntilNs = nowNs + config.partitionBackOffNs();
         if (!partition.backingOff) {
@@ -240,7 +182,7 @@ public final class FollowerFetcher {
                 backingOff.set(kept++, partition);
             } else if (partition.backingOff && leader != null) {
                 partition.backingOff = false;
-                leader.mention(partition);
+                leader.enqueue(partition);
                 work++;
             }
         }
@@ -252,13 +194,6 @@ public final class FollowerFetcher {
         return (long) broker * PartitionLanes.LANES_MAX + lane;
     }
 
-    /**
-     * The lane of its leader that has a partition.
-     *
-     * @param partition that is followed
-     * @param registration of the leader
-     * @return number of the lane
-     */
     static int laneOf(FollowedPartition partition, BrokerRegistration registration) {
         UUID topicId = partition.id.topicId();
         return PartitionLanes.laneOf(
@@ -277,48 +212,24 @@ public final class FollowerFetcher {
         return null;
     }
 
-    /**
-     * Settings.
-     *
-     * @return the settings
-     */
     FetchConfig config() {
         return config;
     }
 
-    /**
-     * Network of the lane.
-     *
-     * @return the transport
-     */
     Transport transport() {
         return transport;
     }
 
-    /**
-     * Who takes what comes.
-     *
-     * @return the sink
-     */
     ReplicaSink sink() {
         return sink;
     }
 
-    /**
-     * This broker.
-     *
-     * @return null while it is not registered
-     */
+    /** Returns null while this broker is not registered. */
     @Nullable
     Replica self() {
         return self;
     }
 
-    /**
-     * The cluster.
-     *
-     * @return its id
-     */
     String clusterId() {
         return clusterId;
     }

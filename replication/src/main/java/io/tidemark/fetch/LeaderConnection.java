@@ -26,26 +26,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A follower's connection to one lane of a leader. Owned by the lane's thread.
- *
  * <pre>
- * phase      event                          next
- * IDLE       registered, pause is over      CONNECTING
- * CONNECTING opened                         GREETING (Hello sent)
- * GREETING   HelloReply without error       FETCHING (full request sent)
- * any        closed, refused, silent        IDLE, pause doubled
+ * phase        event                        next
+ * IDLE         registered, backoff expired  CONNECTING
+ * CONNECTING   opened                       HANDSHAKING (Hello sent)
+ * HANDSHAKING  successful HelloReply        FETCHING (full request sent)
+ * any          closed, rejected, timed out  IDLE, backoff doubled
  * </pre>
  *
- * <p>In FETCHING one request is always at the leader, which parks it. A request mentions only the partitions whose
- * position changed. If there is something to mention while one is parked, a second request is sent, which takes the
- * first one's place at the leader, so that a new epoch never waits for the end of a park.
+ * <p>While FETCHING, a request is always in flight. It lists only the partitions whose position changed. A change while
+ * it is parked sends a second request that replaces it, so a new epoch never waits for a fetch to expire.
  *
- * <p>A fetch promises everything below its offset. Where the promise is one about the disk, a partition whose log is
- * not forced yet is left out of the request; it is mentioned again when the log is.
+ * <p>A fetch acknowledges everything below its offset. If the topic requires fsync, the partition is left out of
+ * requests until its log is flushed.
  */
 final class LeaderConnection implements ConnectionHandler {
-    /**
-     * Most partitions mentioned in one request; more go into the next, and the leader does not park before the last.
-     */
+    /** Further partitions go into the next request. The leader parks only the last request of such a series. */
     static final int REQUEST_PARTITIONS_MAX = 10_000;
 
     private static final long NO_DEADLINE = Long.MAX_VALUE;
@@ -54,7 +50,7 @@ final class LeaderConnection implements ConnectionHandler {
     private enum Phase {
         IDLE,
         CONNECTING,
-        GREETING,
+        HANDSHAKING,
         FETCHING
     }
 
@@ -64,14 +60,14 @@ final class LeaderConnection implements ConnectionHandler {
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final PartitionMap<FollowedPartition> partitions = new PartitionMap<>();
-    private final ArrayDeque<FollowedPartition> mentions = new ArrayDeque<>();
-    private final ArrayList<FollowedPartition> asking = new ArrayList<>();
+    private final ArrayDeque<FollowedPartition> queued = new ArrayDeque<>();
+    private final ArrayList<FollowedPartition> requested = new ArrayList<>();
     private final ArrayDeque<PartitionId> forgotten = new ArrayDeque<>();
     private @Nullable BrokerRegistration registration;
     private @Nullable Connection connection;
     private Phase phase = Phase.IDLE;
     private long incarnation = -1;
-    /** Number of the leader's lanes by which its partitions were last looked through; 0 before. */
+    /** The leader's lane count at the last {@link #addMovedTo}, or 0. */
     private int knownLanes;
 
     private long backOffNs;
@@ -81,13 +77,6 @@ final class LeaderConnection implements ConnectionHandler {
     private boolean replied;
     private boolean inRead;
 
-    /**
-     * Creates a connection that is not made yet.
-     *
-     * @param fetcher that owns it
-     * @param broker id of the leader
-     * @param lane of it
-     */
     LeaderConnection(FollowerFetcher fetcher, int broker, int lane) {
         this.fetcher = fetcher;
         this.broker = broker;
@@ -96,29 +85,15 @@ final class LeaderConnection implements ConnectionHandler {
         this.dueNs = Long.MIN_VALUE;
     }
 
-    /**
-     * Id of the leader.
-     *
-     * @return the id
-     */
     int broker() {
         return broker;
     }
 
-    /**
-     * Lane of the leader.
-     *
-     * @return its number
-     */
     int lane() {
         return lane;
     }
 
-    /**
-     * Finds the partitions that the leader has on other lanes, by its registration.
-     *
-     * @param moved to which they are added
-     */
+    /** Collects the partitions that now belong to another lane of the leader. */
     void addMovedTo(List<FollowedPartition> moved) {
         BrokerRegistration current = registration;
         if (current == null || current.lanes() == knownLanes) {
@@ -132,21 +107,11 @@ final class LeaderConnection implements ConnectionHandler {
         });
     }
 
-    /**
-     * Whether nothing is followed here.
-     *
-     * @return true if it can be given up
-     */
     boolean isUnused() {
         return partitions.size() == 0;
     }
 
-    /**
-     * Takes the leader's registration: its address, and whether it is still the process that answered.
-     *
-     * @param newRegistration null if the leader is not registered
-     * @param nowNs time of this batch
-     */
+    /** Updates the leader's address and reconnects if it has restarted. Null means that it is not registered. */
     void onRegistration(@Nullable BrokerRegistration newRegistration, long nowNs) {
         registration = newRegistration;
         if (newRegistration == null) {
@@ -161,45 +126,31 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    /**
-     * Begins to follow a partition.
-     *
-     * @param partition to follow
-     */
     void add(FollowedPartition partition) {
         partitions.put(partition.id, partition);
         forgotten.remove(partition.id);
     }
 
-    /**
-     * Ceases to follow a partition.
-     *
-     * @param partition to leave
-     */
     void remove(FollowedPartition partition) {
         UUID topicId = partition.id.topicId();
         partitions.remove(
                 topicId.getMostSignificantBits(), topicId.getLeastSignificantBits(), partition.id.partition());
-        // What stands in the list still is passed over when its turn comes.
-        partition.mentionQueued = false;
+        // A leftover queue entry is skipped when the next request is built.
+        partition.fetchQueued = false;
         if (phase == Phase.FETCHING) {
             forgotten.addLast(partition.id);
         }
     }
 
-    /**
-     * Puts a partition on the list for the next request.
-     *
-     * @param partition that is followed here
-     */
-    void mention(FollowedPartition partition) {
-        if (!partition.mentionQueued) {
-            partition.mentionQueued = true;
-            mentions.addLast(partition);
+    /** Queues the partition for the next request. */
+    void enqueue(FollowedPartition partition) {
+        if (!partition.fetchQueued) {
+            partition.fetchQueued = true;
+            queued.addLast(partition);
         }
     }
 
-    /** Closes the connection, if there is one; it is made again after a pause. */
+    /** Closes the connection. It is reopened after a backoff. */
     void close() {
         Connection current = connection;
         connection = null;
@@ -209,12 +160,7 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    /**
-     * Connects if the pause is over, and gives a silent leader up.
-     *
-     * @param nowNs the time
-     * @return number of things done
-     */
+    /** Connects after a backoff, closes the connection after a timeout, and returns the work count. */
     int onTime(long nowNs) {
         Replica self = fetcher.self();
         BrokerRegistration target = registration;
@@ -237,11 +183,6 @@ final class LeaderConnection implements ConnectionHandler {
         return sendFetch(nowNs) ? 1 : 0;
     }
 
-    /**
-     * When {@link #onTime} has something to do next.
-     *
-     * @return the time, {@link Long#MAX_VALUE} if it cannot connect now
-     */
     long deadlineNs() {
         if (phase == Phase.IDLE && (fetcher.self() == null || registration == null)) {
             return NO_DEADLINE;
@@ -249,11 +190,6 @@ final class LeaderConnection implements ConnectionHandler {
         return dueNs;
     }
 
-    /**
-     * Sends a request if there is something to mention.
-     *
-     * @param nowNs time of this batch
-     */
     void onBatchEnd(long nowNs) {
         if (!inRead) {
             sendFetch(nowNs);
@@ -267,7 +203,7 @@ final class LeaderConnection implements ConnectionHandler {
             opened.close();
             return;
         }
-        phase = Phase.GREETING;
+        phase = Phase.HANDSHAKING;
         dueNs = fetcher.sink().nowNs() + fetcher.config().replyTimeoutNs();
         writer.hello()
                 .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
@@ -288,7 +224,7 @@ final class LeaderConnection implements ConnectionHandler {
         }
         inRead = true;
         try {
-            if (phase == Phase.GREETING && frame.templateId() == HelloReplyDecoder.TEMPLATE_ID) {
+            if (phase == Phase.HANDSHAKING && frame.templateId() == HelloReplyDecoder.TEMPLATE_ID) {
                 onHelloReply(from, frame);
             } else if (phase == Phase.FETCHING && frame.templateId() == FetchReplyDecoder.TEMPLATE_ID) {
                 onFetchReply(frame);
@@ -314,7 +250,7 @@ final class LeaderConnection implements ConnectionHandler {
 
     @Override
     public void onWritable(Connection from) {
-        // Requests are small and at most two wait, so that nothing has to be held back.
+        // Requests are small and at most two are in flight, so no flow control is needed.
     }
 
     @Override
@@ -329,7 +265,7 @@ final class LeaderConnection implements ConnectionHandler {
         if (wasFetching) {
             fetcher.sink().onLeaderLost(broker, incarnation);
         } else if (target != null && cause instanceof ConnectionRefusedException) {
-            // A leader that died before this broker reached it is as dead as one whose connection broke.
+            // Also report a leader that failed before this broker could connect.
             fetcher.sink().onLeaderLost(broker, target.incarnation());
         }
     }
@@ -366,7 +302,7 @@ final class LeaderConnection implements ConnectionHandler {
         nextSequence = 0;
         replied = true;
         forgotten.clear();
-        partitions.forEach(this::mention);
+        partitions.forEach(this::enqueue);
     }
 
     private void onFetchReply(Frame frame) {
@@ -408,10 +344,11 @@ final class LeaderConnection implements ConnectionHandler {
         ReplicaSink sink = fetcher.sink();
         boolean ok;
         if (code == ErrorCode.NONE && p.payloadLength() == 0) {
-            sink.onNews(partition, p.highWatermark(), p.logStartOffset());
+            sink.onOffsetUpdate(partition, p.highWatermark(), p.logStartOffset());
             return;
-        } else if (code == ErrorCode.NONE && partition.askedOffset != partition.log.logEndOffset()) {
-            // The log moved since it asked. Offsets may have gaps, so that the log could not see what is missing.
+        } else if (code == ErrorCode.NONE && partition.requestedOffset != partition.log.logEndOffset()) {
+            // The log end changed since the request, so fetch again. Offsets may have gaps, so the log itself could not
+            // detect missing records.
             ok = true;
         } else if (code == ErrorCode.NONE) {
             ok = sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
@@ -424,14 +361,14 @@ final class LeaderConnection implements ConnectionHandler {
         }
         if (partition.leader == this) {
             if (ok) {
-                mention(partition);
+                enqueue(partition);
             } else {
                 fetcher.backOff(partition, sink.nowNs());
             }
         }
     }
 
-    /** An answer that cuts nothing would be given again at once, so that the question waits. */
+    /** Returns false if nothing was truncated, because an immediate retry would get the same reply. */
     private boolean diverged(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
         long logEndOffset = partition.log.logEndOffset();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
@@ -447,16 +384,16 @@ final class LeaderConnection implements ConnectionHandler {
         if (phase != Phase.FETCHING
                 || current == null
                 || self == null
-                || (!replied && mentions.isEmpty() && forgotten.isEmpty())) {
+                || (!replied && queued.isEmpty() && forgotten.isEmpty())) {
             return false;
         }
-        takeMentions();
-        if (!replied && asking.isEmpty() && forgotten.isEmpty()) {
+        drainQueue();
+        if (!replied && requested.isEmpty() && forgotten.isEmpty()) {
             return false;
         }
-        int count = asking.size();
-        int gone = Math.min(forgotten.size(), REQUEST_PARTITIONS_MAX);
-        boolean more = !mentions.isEmpty() || forgotten.size() > gone;
+        int count = requested.size();
+        int forgottenCount = Math.min(forgotten.size(), REQUEST_PARTITIONS_MAX);
+        boolean more = !queued.isEmpty() || forgotten.size() > forgottenCount;
         int waitMs = more ? 0 : fetcher.config().maxWaitMs();
         FetchRequestEncoder request = writer.fetchRequest();
         request.correlationId(++correlationId)
@@ -467,12 +404,12 @@ final class LeaderConnection implements ConnectionHandler {
                 .maxBytes(fetcher.config().maxBytes());
         FetchRequestEncoder.PartitionsEncoder group = request.partitionsCount(count);
         for (int i = 0; i < count; i++) {
-            encode(group.next(), asking.get(i));
+            encode(group.next(), requested.get(i));
         }
-        FetchRequestEncoder.ForgottenEncoder goneGroup = request.forgottenCount(gone);
-        for (int i = 0; i < gone; i++) {
+        FetchRequestEncoder.ForgottenEncoder forgottenGroup = request.forgottenCount(forgottenCount);
+        for (int i = 0; i < forgottenCount; i++) {
             PartitionId id = forgotten.removeFirst();
-            goneGroup
+            forgottenGroup
                     .next()
                     .topicIdHigh(id.topicId().getMostSignificantBits())
                     .topicIdLow(id.topicId().getLeastSignificantBits())
@@ -485,15 +422,15 @@ final class LeaderConnection implements ConnectionHandler {
         return true;
     }
 
-    private void takeMentions() {
-        asking.clear();
-        while (!mentions.isEmpty() && asking.size() < REQUEST_PARTITIONS_MAX) {
-            FollowedPartition partition = mentions.removeFirst();
-            if (partition.leader == this && partition.mentionQueued) {
-                partition.mentionQueued = false;
-                partition.held = partition.promisesTooMuch();
+    private void drainQueue() {
+        requested.clear();
+        while (!queued.isEmpty() && requested.size() < REQUEST_PARTITIONS_MAX) {
+            FollowedPartition partition = queued.removeFirst();
+            if (partition.leader == this && partition.fetchQueued) {
+                partition.fetchQueued = false;
+                partition.held = partition.needsFsyncBeforeFetch();
                 if (!partition.held) {
-                    asking.add(partition);
+                    requested.add(partition);
                 }
             }
         }
@@ -502,12 +439,12 @@ final class LeaderConnection implements ConnectionHandler {
     private static void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition) {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
-        partition.askedOffset = partition.log.logEndOffset();
+        partition.requestedOffset = partition.log.logEndOffset();
         entry.topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(partition.id.partition())
                 .leaderEpoch(partition.leaderEpoch)
-                .fetchOffset(partition.askedOffset)
+                .fetchOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
     }

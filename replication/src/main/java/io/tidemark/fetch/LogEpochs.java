@@ -4,11 +4,7 @@ import io.tidemark.log.Log;
 import io.tidemark.partition.EpochEnd;
 import io.tidemark.partition.EpochHistory;
 
-/**
- * A log's epochs for the decisions of the follower.
- *
- * @param log to ask
- */
+/** Adapts a {@link Log} to {@link EpochHistory}. */
 public record LogEpochs(Log log) implements EpochHistory {
     @Override
     public int lastBatchEpoch() {
@@ -22,11 +18,8 @@ public record LogEpochs(Log log) implements EpochHistory {
     }
 
     /**
-     * Epoch of a log's last batch. The latest epoch of a log may have begun without a batch; the one before it has
-     * some, since an epoch that begins where another did takes its place.
-     *
-     * @param log to ask
-     * @return the epoch, -1 if the log is empty
+     * Returns the epoch of the last batch, or -1 for an empty log. Only the latest epoch can be empty, because an epoch
+     * replaces any other that starts at the same offset.
      */
     static int lastBatchEpoch(Log log) {
         int latest = log.latestEpoch();

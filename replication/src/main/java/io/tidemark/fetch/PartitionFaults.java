@@ -2,32 +2,17 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
 
-/**
- * Is told of logs that are used and of logs that failed, so that their partitions are fenced and the others go on.
- */
+/** Receives log failures, so that only the affected partitions are fenced. */
 public interface PartitionFaults {
-    /**
-     * A log failed. The partition is fenced after the event that is being handled, not during this call.
-     *
-     * @param partition whose log it is
-     * @param cause of the failure
-     */
+    /** Reports a failed log. The partition is fenced after the current event, not during this call. */
     void onFault(ServedPartition partition, Throwable cause);
 
-    /**
-     * Stored bytes are damaged. If another replica can take over, the partition is fenced as after a fault.
-     *
-     * @param partition whose log it is
-     * @param cause what is damaged
-     * @return whether the partition is fenced
-     */
-    boolean onDamage(ServedPartition partition, CorruptLogException cause);
+    /** Reports corrupt data. Returns whether the partition will be fenced, which requires another replica. */
+    boolean onCorruption(ServedPartition partition, CorruptLogException cause);
 
     /**
-     * Memory behind a log is about to be used. Until the end of this batch of work an error of mapped memory, which
-     * the virtual machine may report late, may stem from this log.
-     *
-     * @param partition whose log it is
+     * Called before a log's mapped memory is accessed. The JVM may report a memory fault late, so any log accessed in
+     * the current batch of work may be its cause.
      */
     void onTouch(ServedPartition partition);
 }

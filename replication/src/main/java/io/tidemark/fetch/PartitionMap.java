@@ -6,10 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by partition, looked up with the numbers that stand on the wire, so that a look-up makes no garbage. Open
- * addressing with linear probing. Not thread-safe.
- *
- * @param <V> kind of the values
+ * A map keyed by topic id and partition index, with allocation-free lookup from wire fields. Uses open addressing with
+ * linear probing. Not thread-safe.
  */
 public final class PartitionMap<V> {
     private static final int CAPACITY_MIN = 16;
@@ -20,37 +18,14 @@ public final class PartitionMap<V> {
     private @Nullable Object[] values = new @Nullable Object[CAPACITY_MIN];
     private int size;
 
-    /** Creates an empty map. */
-    public PartitionMap() {}
-
-    /**
-     * Looks a partition up.
-     *
-     * @param topicIdHigh most significant bits of the topic id
-     * @param topicIdLow least significant bits of the topic id
-     * @param partition number of the partition
-     * @return its value, null if it has none
-     */
     public @Nullable V get(long topicIdHigh, long topicIdLow, int partition) {
         return valueAt(slotOf(topicIdHigh, topicIdLow, partition));
     }
 
-    /**
-     * Looks a partition up.
-     *
-     * @param id of the partition
-     * @return its value, null if it has none
-     */
     public @Nullable V get(PartitionId id) {
         return get(id.topicId().getMostSignificantBits(), id.topicId().getLeastSignificantBits(), id.partition());
     }
 
-    /**
-     * Sets the value of a partition.
-     *
-     * @param id of the partition
-     * @param value that replaces the one it has, if any
-     */
     public void put(PartitionId id, V value) {
         long high = id.topicId().getMostSignificantBits();
         long low = id.topicId().getLeastSignificantBits();
@@ -67,14 +42,6 @@ public final class PartitionMap<V> {
         values[slot] = value;
     }
 
-    /**
-     * Takes a partition out.
-     *
-     * @param topicIdHigh most significant bits of the topic id
-     * @param topicIdLow least significant bits of the topic id
-     * @param partition number of the partition
-     * @return the value that it had, null if it had none
-     */
     public @Nullable V remove(long topicIdHigh, long topicIdLow, int partition) {
         int slot = slotOf(topicIdHigh, topicIdLow, partition);
         V removed = valueAt(slot);
@@ -85,36 +52,20 @@ public final class PartitionMap<V> {
         return removed;
     }
 
-    /**
-     * Takes a partition out.
-     *
-     * @param id of the partition
-     * @return the value that it had, null if it had none
-     */
     public @Nullable V remove(PartitionId id) {
         return remove(id.topicId().getMostSignificantBits(), id.topicId().getLeastSignificantBits(), id.partition());
     }
 
-    /**
-     * Number of partitions.
-     *
-     * @return 0 or more
-     */
     public int size() {
         return size;
     }
 
-    /** Takes all partitions out. */
     public void clear() {
         Arrays.fill(values, null);
         size = 0;
     }
 
-    /**
-     * Hands out all values, in no particular but a repeatable order. The map must not be changed meanwhile.
-     *
-     * @param consumer of the values
-     */
+    /** Visits the values in a deterministic order. The consumer must not modify the map. */
     public void forEach(Consumer<? super V> consumer) {
         for (int slot = 0; slot < values.length; slot++) {
             V value = valueAt(slot);
@@ -124,7 +75,7 @@ public final class PartitionMap<V> {
         }
     }
 
-    /** Moves later entries of the same run back, so that no look-up stops at the slot that became empty. */
+    /** Shifts later entries of the probe sequence back, so that lookups do not stop at the emptied slot. */
     private void closeGap(int emptied) {
         int mask = values.length - 1;
         int gap = emptied;

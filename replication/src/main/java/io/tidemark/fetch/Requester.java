@@ -2,21 +2,16 @@ package io.tidemark.fetch;
 
 import io.tidemark.transport.Connection;
 
-/** Who sent a request that may be parked: the connection, and what must be done when its reply has been written. */
+/** The source of a request that can be parked. */
 public interface Requester {
-    /**
-     * Connection that the reply goes to.
-     *
-     * @return the connection; it may be closed by now
-     */
+    /** Returns the connection to reply on, which may already be closed. */
     Connection connection();
 
-    /** A request of this connection is parked: it counts as unanswered. */
     void onParked();
 
-    /** A parked request was answered or dropped: it does not count any more. */
+    /** Called when a parked request is completed or dropped. */
     void onUnparked();
 
-    /** Something was sent on the connection, to be flushed at the end of the batch of events. */
+    /** Schedules a flush of the connection at the end of the batch of events. */
     void onSent();
 }

@@ -1,8 +1,9 @@
 /**
- * Replication traffic and reads. Leader side: {@link io.tidemark.fetch.FetchService} answers the fetches of
- * followers and {@link io.tidemark.fetch.ConsumeService} the reads of clients; both park what cannot be answered
- * yet. Follower side: {@link io.tidemark.fetch.FollowerFetcher} keeps one connection per leader and hands what comes
- * to {@link io.tidemark.fetch.ReplicaSink}. Everything is owned by the lane's thread.
+ * Replica fetches and consumer reads. Internal: not part of the API.
+ *
+ * <p>On a leader, {@link io.tidemark.fetch.FetchService} serves followers and {@link io.tidemark.fetch.ConsumeService}
+ * serves consumers. On a follower, {@link io.tidemark.fetch.FollowerFetcher} passes results to a {@link
+ * io.tidemark.fetch.ReplicaSink}. The lane's thread owns all state.
  */
 @NullMarked
 package io.tidemark.fetch;

@@ -7,35 +7,23 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What stands in an inbox, in the form that Kafka's operators know:
- * {@code {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[4,5,6]}]}}. In elections of preferred
- * leaders there are no replicas, and without {@code partitions} all are meant.
+ * An admin request in Kafka's JSON format: {@code
+ * {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[4,5,6]}]}}. A preferred leader election has no
+ * replicas, and applies to all partitions if it has no {@code partitions} field.
  *
- * @param changes what is wished
- * @param isForAll whether no partitions were named since all are meant
- * @param problems entries that cannot be read, one text for each; the others count nevertheless
+ * @param problems one message per malformed entry; the valid entries still apply
  */
 public record AdminInboxJson(PartitionChanges changes, boolean isForAll, List<String> problems) {
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /**
-     * Copies the list.
-     *
-     * @param changes what is wished
-     * @param isForAll whether all are meant
-     * @param problems entries that cannot be read
-     */
     public AdminInboxJson {
         problems = List.copyOf(problems);
     }
 
     /**
-     * Reads reassignments.
+     * Parses a reassignment request. The key or file name is used in messages only.
      *
-     * @param key where they stand, or a file; for messages
-     * @param value the text
-     * @return what is wished
-     * @throws MetadataFormatException if it is no such text as a whole
+     * @throws MetadataFormatException if the document as a whole is malformed
      */
     public static AdminInboxJson reassignments(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
@@ -46,14 +34,7 @@ public record AdminInboxJson(PartitionChanges changes, boolean isForAll, List<St
                         entry.text("topic"), entry.intField("partition"), entry.brokers("replicas")));
     }
 
-    /**
-     * Reads elections of preferred leaders.
-     *
-     * @param key where they stand; for messages
-     * @param value the text
-     * @return what is wished
-     * @throws MetadataFormatException if it is no such text as a whole
-     */
+    /** Parses a preferred leader election request; otherwise like {@link #reassignments}. */
     public static AdminInboxJson elections(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         if (!fields.has("partitions")) {

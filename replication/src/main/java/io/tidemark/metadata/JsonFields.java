@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of a stored JSON object, read with checks; every failure names the key and the field. */
+/** Typed access to a JSON object. Failures are {@link MetadataFormatException}s that name the key and field. */
 final class JsonFields {
     private static final int DEPTH_MAX = 8;
     private static final int SHOWN_CHARACTERS_MAX = 80;
@@ -32,15 +32,6 @@ final class JsonFields {
         this.values = values;
     }
 
-    /**
-     * Reads a whole value.
-     *
-     * @param factory makes the parser
-     * @param key where the value is stored
-     * @param value the value
-     * @return its fields
-     * @throws MetadataFormatException if the value is not one JSON object
-     */
     static JsonFields parse(JsonFactory factory, String key, byte[] value) {
         try (JsonParser parser = factory.createParser(value)) {
             parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
@@ -49,7 +40,7 @@ final class JsonFields {
             }
             Map<String, Object> values = object(parser, 1);
             if (parser.nextToken() != null) {
-                throw bad(key, "there is more behind the JSON object: value=" + shown(value), null);
+                throw bad(key, "unexpected content after the JSON object: value=" + shown(value), null);
             }
             return new JsonFields(key, "", values);
         } catch (IOException e) {
@@ -87,14 +78,7 @@ final class JsonFields {
         };
     }
 
-    /**
-     * Builds a record whose constructor checks the fields together.
-     *
-     * @param constructor makes the record
-     * @param <T> type of the record
-     * @return the record
-     * @throws MetadataFormatException if the constructor refuses the fields
-     */
+    /** Calls a validating constructor and reports its IllegalArgumentException as a format error. */
     <T> T build(Supplier<T> constructor) {
         try {
             return constructor.get();
@@ -103,43 +87,15 @@ final class JsonFields {
         }
     }
 
-    /**
-     * Whether there is a field.
-     *
-     * @param name the field
-     * @return true if it is there, with a value that is not null
-     */
     boolean has(String name) {
         return values.get(name) != null;
     }
 
-    /**
-     * Where the value is stored.
-     *
-     * @return its key
-     */
     String key() {
         return key;
     }
 
-    /**
-     * Reads a list.
-     *
-     * @param name the field
-     * @return its elements, of any kind
-     */
-    List<?> list(String name) {
-        return elements(name);
-    }
-
-    /**
-     * The fields of an object inside this one.
-     *
-     * @param name the field that has it
-     * @param value what was found there
-     * @param expected what is expected, for messages
-     * @return its fields
-     */
+    /** Returns the fields of a nested object; {@code expected} is the message if the value is not an object. */
     JsonFields inner(String name, Object value, String expected) {
         if (value instanceof Map<?, ?> map) {
             Map<String, Object> inner = new HashMap<>();
@@ -149,12 +105,6 @@ final class JsonFields {
         throw badField(name, expected, value);
     }
 
-    /**
-     * Reads a number.
-     *
-     * @param name the field
-     * @return its value
-     */
     int intField(String name) {
         long number = longField(name);
         if (number < Integer.MIN_VALUE || number > Integer.MAX_VALUE) {
@@ -163,33 +113,15 @@ final class JsonFields {
         return (int) number;
     }
 
-    /**
-     * Reads a number.
-     *
-     * @param name the field
-     * @return its value
-     */
     long longField(String name) {
         return whole(name, required(name));
     }
 
-    /**
-     * Reads a number that may be missing.
-     *
-     * @param name the field
-     * @return its value, empty if there is no such field
-     */
     OptionalLong optionalLong(String name) {
         return values.containsKey(name) ? OptionalLong.of(longField(name)) : OptionalLong.empty();
     }
 
-    /**
-     * Reads a truth value.
-     *
-     * @param name the field
-     * @return its value
-     */
-    boolean model(String name) {
+    boolean booleanField(String name) {
         Object value = required(name);
         if (value == JsonToken.VALUE_TRUE || value == JsonToken.VALUE_FALSE) {
             return value == JsonToken.VALUE_TRUE;
@@ -197,26 +129,14 @@ final class JsonFields {
         throw badField(name, "expected true or false", value);
     }
 
-    /**
-     * Reads a text.
-     *
-     * @param name the field
-     * @return its value
-     */
     String text(String name) {
         Object value = required(name);
         if (value instanceof String text) {
             return text;
         }
-        throw badField(name, "expected a text", value);
+        throw badField(name, "expected a string", value);
     }
 
-    /**
-     * Reads an id.
-     *
-     * @param name the field
-     * @return its value
-     */
     UUID uuid(String name) {
         String text = text(name);
         try {
@@ -226,14 +146,6 @@ final class JsonFields {
         }
     }
 
-    /**
-     * Reads the name of a constant.
-     *
-     * @param name the field
-     * @param type the enum
-     * @param <E> the enum
-     * @return the constant
-     */
     <E extends Enum<E>> E constant(String name, Class<E> type) {
         String text = text(name);
         for (E constant : type.getEnumConstants()) {
@@ -244,54 +156,30 @@ final class JsonFields {
         throw badField(name, "expected one of " + Arrays.toString(type.getEnumConstants()), text);
     }
 
-    /**
-     * Reads ids of brokers.
-     *
-     * @param name the field
-     * @return its value
-     */
     List<Integer> brokers(String name) {
         List<Integer> brokers = new ArrayList<>();
-        for (Object element : elements(name)) {
+        for (Object element : list(name)) {
             long number = whole(name, element);
             if (number < 0 || number > Integer.MAX_VALUE) {
-                throw badField(name, "expected ids of brokers", number);
+                throw badField(name, "expected broker ids", number);
             }
             brokers.add((int) number);
         }
         return brokers;
     }
 
-    /**
-     * Reads a replica.
-     *
-     * @param name the field
-     * @return its value
-     */
     Replica replica(String name) {
         return replica(name, required(name));
     }
 
-    /**
-     * Reads replicas.
-     *
-     * @param name the field
-     * @return its value
-     */
     List<Replica> replicas(String name) {
         List<Replica> replicas = new ArrayList<>();
-        for (Object element : elements(name)) {
+        for (Object element : list(name)) {
             replicas.add(replica(name, element));
         }
         return replicas;
     }
 
-    /**
-     * Cuts a text for a message.
-     *
-     * @param text the text
-     * @return its beginning
-     */
     static String shorten(String text) {
         return text.length() <= SHOWN_CHARACTERS_MAX ? text : text.substring(0, SHOWN_CHARACTERS_MAX) + "...";
     }
@@ -301,7 +189,7 @@ final class JsonFields {
         return build(() -> new Replica(fields.intField("broker"), fields.longField("incarnation")));
     }
 
-    private List<?> elements(String name) {
+    List<?> list(String name) {
         Object value = required(name);
         if (value instanceof List<?> list) {
             return list;

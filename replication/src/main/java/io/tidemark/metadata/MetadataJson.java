@@ -20,13 +20,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values stored in the coordination service: JSON objects that operators can read, and plain numbers and ids as
- * text.
+ * Encodes and decodes the values in the coordination store: JSON objects, and numbers as decimal text. Thread-safe.
  *
- * <p>Fields that are not known are ignored, so that an older broker can read what a newer one wrote. A field that is
- * missing, twice there, of the wrong type or out of its range is a {@link MetadataFormatException}.
- *
- * <p>Pure functions; any thread.
+ * <p>Unknown fields are ignored, so that an older broker can read what a newer one wrote. A missing, duplicate,
+ * mistyped or out-of-range field causes a {@link MetadataFormatException}. Decoders use the key only in messages.
  */
 public final class MetadataJson {
     private static final JsonFactory FACTORY = new JsonFactory();
@@ -34,12 +31,6 @@ public final class MetadataJson {
 
     private MetadataJson() {}
 
-    /**
-     * Encodes the registration of a broker.
-     *
-     * @param registration the registration
-     * @return the stored value
-     */
     public static byte[] encode(BrokerRegistration registration) {
         return object(json -> {
             json.writeNumberField("broker", registration.broker());
@@ -55,14 +46,6 @@ public final class MetadataJson {
         });
     }
 
-    /**
-     * Decodes the registration of a broker.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the registration
-     * @throws MetadataFormatException if the value is not a valid registration
-     */
     public static BrokerRegistration decodeBroker(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         return fields.build(() -> new BrokerRegistration(
@@ -78,12 +61,6 @@ public final class MetadataJson {
                 fields.constant("status", BrokerRegistration.Status.class)));
     }
 
-    /**
-     * Encodes a topic.
-     *
-     * @param topic the topic
-     * @return the stored value
-     */
     public static byte[] encode(TopicState topic) {
         return object(json -> {
             json.writeStringField("name", topic.name());
@@ -102,14 +79,6 @@ public final class MetadataJson {
         });
     }
 
-    /**
-     * Decodes a topic.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the topic
-     * @throws MetadataFormatException if the value is not a valid topic
-     */
     public static TopicState decodeTopic(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         return fields.build(() -> new TopicState(
@@ -123,36 +92,23 @@ public final class MetadataJson {
                 new TopicConfig(
                         fields.optionalLong(TopicConfig.RETENTION_MS),
                         fields.optionalLong(TopicConfig.RETENTION_BYTES),
-                        fields.has(TopicConfig.UNCLEAN_ELECTION) && fields.model(TopicConfig.UNCLEAN_ELECTION))));
+                        fields.has(TopicConfig.UNCLEAN_ELECTION)
+                                && fields.booleanField(TopicConfig.UNCLEAN_ELECTION))));
     }
 
     /**
-     * What stands in the place of a topic that was deleted, until another one gets the name. The key itself is not
-     * deleted, so that no delayed write of an earlier life of the name can land.
-     *
-     * @param topicId id of the topic that was deleted
-     * @return the stored value
+     * Encodes the placeholder for a deleted topic. The key is kept until the name is reused, so that a delayed write
+     * for an earlier topic of that name cannot succeed.
      */
     public static byte[] encodeNoTopic(UUID topicId) {
         return (NO_TOPIC + topicId + "\"}").getBytes(StandardCharsets.UTF_8);
     }
 
-    /**
-     * Whether a value says that the name of a topic is free.
-     *
-     * @param value the stored value
-     * @return true if {@link #encodeNoTopic} made it
-     */
+    /** Returns whether the value came from {@link #encodeNoTopic}. */
     public static boolean isNoTopic(byte[] value) {
         return new String(value, StandardCharsets.UTF_8).startsWith(NO_TOPIC);
     }
 
-    /**
-     * Encodes what is known of a deleted topic.
-     *
-     * @param tombstone the deletion
-     * @return the stored value
-     */
     public static byte[] encode(Tombstone tombstone) {
         return object(json -> {
             json.writeStringField("topicId", tombstone.topicId().toString());
@@ -161,26 +117,12 @@ public final class MetadataJson {
         });
     }
 
-    /**
-     * Decodes what is known of a deleted topic.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the deletion
-     * @throws MetadataFormatException if the value is not a valid one
-     */
     public static Tombstone decodeTombstone(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         return fields.build(
                 () -> new Tombstone(fields.uuid("topicId"), fields.text("name"), fields.longField("deletedAtMs")));
     }
 
-    /**
-     * Encodes the record of a partition.
-     *
-     * @param state the record
-     * @return the stored value
-     */
     public static byte[] encode(PartitionState state) {
         return object(json -> {
             writeBrokers(json, "assignment", state.assignment());
@@ -203,14 +145,6 @@ public final class MetadataJson {
         });
     }
 
-    /**
-     * Decodes the record of a partition.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the record
-     * @throws MetadataFormatException if the value is not a valid record
-     */
     public static PartitionState decodePartition(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         List<Integer> assignment = fields.brokers("assignment");
@@ -234,12 +168,6 @@ public final class MetadataJson {
                         : RecordLoss.NONE));
     }
 
-    /**
-     * Encodes who is controller.
-     *
-     * @param controller the broker's process
-     * @return the stored value
-     */
     public static byte[] encodeController(Replica controller) {
         return object(json -> {
             json.writeNumberField("broker", controller.broker());
@@ -247,37 +175,15 @@ public final class MetadataJson {
         });
     }
 
-    /**
-     * Decodes who is controller.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the broker's process
-     * @throws MetadataFormatException if the value is not valid
-     */
     public static Replica decodeController(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
         return fields.build(() -> new Replica(fields.intField("broker"), fields.longField("incarnation")));
     }
 
-    /**
-     * Encodes a counter.
-     *
-     * @param number the number
-     * @return the stored value: its decimal digits
-     */
     public static byte[] encodeNumber(long number) {
         return Long.toString(number).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /**
-     * Decodes a counter.
-     *
-     * @param key where it is stored; for messages only
-     * @param value the stored value
-     * @return the number, not negative
-     * @throws MetadataFormatException if the value is no number, or a negative one
-     */
     public static long decodeNumber(String key, byte[] value) {
         String text = new String(value, StandardCharsets.UTF_8).strip();
         long number;
@@ -334,7 +240,7 @@ public final class MetadataJson {
             fields.write(json);
             json.writeEndObject();
         } catch (IOException e) {
-            // A byte array in memory does not fail.
+            // Writing to memory cannot fail.
             throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();

@@ -6,9 +6,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The keys of everything that brokers keep in the coordination service, below its chroot or prefix.
- *
- * <p>A key that holds a value has no children. Constants and pure functions; any thread.
+ * The keys that brokers use in the coordination store, relative to its chroot or prefix. A key with a value has no
+ * children. The {@code ...Of} methods parse a key and return empty for a key of another kind.
  */
 public final class MetadataKeys {
     /** The cluster's id, a UUID as text. Never deleted. */
@@ -20,21 +19,21 @@ public final class MetadataKeys {
 
     /** Holds a counter per broker that reveals a rollback of the store. */
     public static final Key BROKER_CHECKPOINTS = Key.of("/brokers/checkpoints");
-    /** Directory of all topics. */
+
     public static final Key TOPICS = Key.of("/brokers/topics");
-    /** Directory of what is known of deleted topics, by their ids. */
+    /** Directory of tombstones, by topic id. */
     public static final Key TOMBSTONES = Key.of("/brokers/tombstones");
-    /** Directory of topics that somebody wishes to be deleted. */
+    /** Directory of deletion requests, by topic name. */
     public static final Key DELETE_TOPICS = Key.of("/admin/delete_topics");
-    /** Who is controller: broker and incarnation. Lives with the controller's session. */
+    /** The controller's broker id and incarnation. Ephemeral. */
     public static final Key CONTROLLER = Key.of("/controller");
-    /** The controller's term, a number as text, raised together with the creation of {@link #CONTROLLER}. */
+    /** Incremented in the transaction that creates {@link #CONTROLLER}. */
     public static final Key CONTROLLER_EPOCH = Key.of("/controller_epoch");
-    /** Directory of what people ask the controller for. */
+    /** Directory of requests from operators. */
     public static final Key ADMIN = Key.of("/admin");
-    /** Reassignments that a person asks for; deleted once they stand in the records. */
+    /** Deleted once the requested reassignments are in the partition states. */
     public static final Key REASSIGN_PARTITIONS = ADMIN.child("reassign_partitions");
-    /** Elections of preferred leaders that a person asks for; deleted once they are done. */
+    /** Deleted once the requested elections are complete. */
     public static final Key PREFERRED_REPLICA_ELECTION = ADMIN.child("preferred_replica_election");
     /** The next producer id for brokers of the first release. Later brokers draw random ids. */
     public static final Key PRODUCER_IDS = Key.of("/producer_ids");
@@ -45,22 +44,10 @@ public final class MetadataKeys {
 
     private MetadataKeys() {}
 
-    /**
-     * The registration of a broker.
-     *
-     * @param broker its id
-     * @return the key
-     */
     public static Key brokerId(int broker) {
         return BROKER_IDS.child(Integer.toString(broker));
     }
 
-    /**
-     * The last incarnation of a broker, a number as text.
-     *
-     * @param broker its id
-     * @return the key
-     */
     public static Key brokerIncarnation(int broker) {
         return BROKER_INCARNATIONS.child(Integer.toString(broker));
     }
@@ -70,84 +57,35 @@ public final class MetadataKeys {
         return BROKER_CHECKPOINTS.child(Integer.toString(broker));
     }
 
-    /**
-     * What was decided when a topic was created.
-     *
-     * @param topic the topic's name
-     * @return the key
-     */
     public static Key topic(String topic) {
         return TOPICS.child(topic).child(TOPIC);
     }
 
-    /**
-     * The record of a partition.
-     *
-     * @param topic the topic's name
-     * @param id the partition
-     * @return the key
-     */
     public static Key partitionState(String topic, PartitionId id) {
         return TOPICS.child(topic + "/" + id.topicId() + "/" + PARTITIONS + "/" + id.partition() + "/" + STATE);
     }
 
-    /**
-     * What is known of a deleted topic.
-     *
-     * @param topicId the topic's id
-     * @return the key
-     */
     public static Key tombstone(UUID topicId) {
         return TOMBSTONES.child(topicId.toString());
     }
 
-    /**
-     * Reads the topic's id out of a key that {@link #tombstone} gives.
-     *
-     * @param key any key
-     * @return the id, empty if the key is another one
-     */
     public static Optional<UUID> tombstoneOf(Key key) {
         return key.isRoot() || !key.parent().equals(TOMBSTONES) ? Optional.empty() : uuid(key.name());
     }
 
-    /**
-     * Reads the topic's name out of a key of {@link #DELETE_TOPICS}.
-     *
-     * @param key any key
-     * @return the name, empty if the key is another one
-     */
     public static Optional<String> deleteTopicOf(Key key) {
         return key.isRoot() || !key.parent().equals(DELETE_TOPICS) ? Optional.empty() : Optional.of(key.name());
     }
 
-    /**
-     * Reads the broker's id out of a key of {@link #BROKER_IDS}.
-     *
-     * @param key any key
-     * @return the id, empty if the key is not a registration
-     */
     public static Optional<Integer> brokerOf(Key key) {
         return key.isRoot() || !key.parent().equals(BROKER_IDS) ? Optional.empty() : number(key.name());
     }
 
-    /**
-     * Reads the topic's name out of a key that {@link #topic} gives.
-     *
-     * @param key any key
-     * @return the name, empty if the key is another one
-     */
     public static Optional<String> topicOf(Key key) {
         String[] parts = partsBelowTopics(key);
         return parts.length == 2 && parts[1].equals(TOPIC) ? Optional.of(parts[0]) : Optional.empty();
     }
 
-    /**
-     * Reads topic and partition out of a key that {@link #partitionState} gives.
-     *
-     * @param key any key
-     * @return topic and partition, empty if the key is another one
-     */
     public static Optional<PartitionKey> partitionOf(Key key) {
         String[] parts = partsBelowTopics(key);
         if (parts.length != 5 || !parts[2].equals(PARTITIONS) || !parts[4].equals(STATE)) {
@@ -184,11 +122,6 @@ public final class MetadataKeys {
         }
     }
 
-    /**
-     * What the key of a partition's record says.
-     *
-     * @param topic the topic's name
-     * @param id the partition
-     */
+    /** A parsed partition state key. */
     public record PartitionKey(String topic, PartitionId id) {}
 }

@@ -1,8 +1,7 @@
 /**
- * What is stored in the coordination service: the keys, and the JSON of their values.
+ * The keys and value formats of the coordination store. Internal: not part of the API.
  *
- * <p>Enter at {@link io.tidemark.metadata.MetadataKeys} and {@link io.tidemark.metadata.MetadataJson}. Constants and
- * pure functions; any thread.
+ * <p>Start with {@link io.tidemark.metadata.MetadataKeys} and {@link io.tidemark.metadata.MetadataJson}.
  */
 @NullMarked
 package io.tidemark.metadata;

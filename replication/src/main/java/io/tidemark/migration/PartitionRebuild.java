@@ -147,7 +147,7 @@ final class PartitionRebuild {
                 .map(brokers::condition)
                 .filter(condition -> condition == Condition.FLUSHED_LOST
                         || (condition == Condition.UNFLUSHED_LOST
-                                && !topic.durability().isForced()))
+                                && !topic.durability().requiresFsync()))
                 .count();
         return affected >= Math.min(topic.minIsr(), assignment.size());
     }
@@ -183,7 +183,7 @@ final class PartitionRebuild {
                 List.of(),
                 topic.minIsr(),
                 // The leader changes this to FSYNCED once the new ISR has fsynced the log.
-                topic.durability().isForced() ? Durability.FSYNCING : topic.durability(),
+                topic.durability().requiresFsync() ? Durability.FSYNCING : topic.durability(),
                 controllerEpoch,
                 continued().map(PartitionState::target).orElse(List.of()),
                 summary.isLossDeclared() ? new RecordLoss(leaderEpoch, lossFrom) : earlierLoss);

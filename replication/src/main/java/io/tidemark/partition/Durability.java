@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What a topic demands of a replica before its copy of a record counts. */
+/** Defines when a replica may acknowledge a record. */
 public enum Durability {
     /** The record is in the replica's log; the operating system may not have written it to the disk yet. */
     REPLICATED {
@@ -14,8 +14,8 @@ public enum Durability {
         }
     },
     /**
-     * On the way to {@link #FSYNCED}, in records of partitions only: copies count as they do there, but what was
-     * committed before may not be on every disk yet. So a member promises no more than under {@link #REPLICATED}.
+     * The transition to {@link #FSYNCED}, used only in partition states. New records need an fsync, but earlier commits
+     * may not be on every disk yet, so the guarantee is still that of {@link #REPLICATED}.
      */
     FSYNCING {
         @Override
@@ -23,7 +23,7 @@ public enum Durability {
             return Math.min(logEndOffset, flushedOffset);
         }
     },
-    /** The record was forced to the replica's disk: it survives a power failure of all replicas at once. */
+    /** The record is fsynced on the replica, so it survives a simultaneous power failure of all replicas. */
     FSYNCED {
         @Override
         public long promised(long logEndOffset, long flushedOffset) {
@@ -31,36 +31,19 @@ public enum Durability {
         }
     };
 
-    /** What a topic may have, as people write it. */
+    /** The values that users can set on a topic. */
     public static final List<String> NAMES = List.of(REPLICATED.name(), FSYNCED.name());
 
-    /**
-     * The durability that somebody names for a topic.
-     *
-     * @param text in capitals or not
-     * @return empty if there is none of that name
-     */
+    /** Parses one of {@link #NAMES}, ignoring case. */
     public static Optional<Durability> named(String text) {
         String name = text.toUpperCase(Locale.ROOT);
         return NAMES.contains(name) ? Optional.of(valueOf(name)) : Optional.empty();
     }
 
-    /**
-     * Whether a copy counts only when it was forced.
-     *
-     * @return false for {@link #REPLICATED}
-     */
-    public boolean isForced() {
+    public boolean requiresFsync() {
         return this != REPLICATED;
     }
 
-    /**
-     * What of its log a replica may promise to have: what a follower may acknowledge by a fetch, and what counts of the
-     * leader's own log towards the high watermark.
-     *
-     * @param logEndOffset exclusive end of its log
-     * @param flushedOffset exclusive end of what was forced to its disk
-     * @return an offset, exclusive, never above the log's end
-     */
+    /** Returns the exclusive offset up to which a leader's or follower's log counts towards the high watermark. */
     public abstract long promised(long logEndOffset, long flushedOffset);
 }

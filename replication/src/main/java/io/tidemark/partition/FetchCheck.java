@@ -1,12 +1,12 @@
 package io.tidemark.partition;
 
-/** What a leader makes of a follower's fetch. Only {@link #OK} changes any state. */
+/** The result of validating a follower's fetch. Only {@link #OK} changes state. */
 public enum FetchCheck {
     /** The fetch counts as an acknowledgement of everything below its offset. */
     OK,
-    /** The follower asks in an older epoch, or it is an older incarnation than one already known: it is fenced. */
+    /** The follower's leader epoch or incarnation is outdated. */
     STALE_EPOCH,
-    /** The follower knows a newer epoch than this leader: it must ask again later. */
+    /** The follower has a newer epoch than this leader and must retry. */
     UNKNOWN_EPOCH,
     /** The broker is neither assigned nor being added, or it is the leader itself. */
     NOT_REPLICA,

@@ -1,11 +1,11 @@
 package io.tidemark.partition;
 
 /**
- * The high watermark of a leader: the exclusive end of what is committed.
+ * A leader's high watermark: the exclusive end of the committed records.
  *
- * <p>It lies between log start and log end and never goes back while its leader's epoch lasts. At the beginning of an
- * epoch it is what this replica knew as a follower, which may be less than what the last leader committed; that is why
- * clients are shown no end offset before it has reached the epoch's start offset.
+ * <p>It stays within the log and never decreases during an epoch. A new leader starts from the value it had as a
+ * follower, which may be below the previous leader's. Clients therefore get no end offset until the value reaches the
+ * epoch's start offset.
  *
  * <p>Owned by the progress stage. Does not allocate.
  *
@@ -17,13 +17,7 @@ final class HighWatermark {
     private long logStartOffset;
     private long logEndOffset;
 
-    /**
-     * Begins an epoch: the log end becomes the epoch's start, the value stays what it was, clamped to the log.
-     *
-     * @param newLogStartOffset first offset of the log
-     * @param newLogEndOffset exclusive end of the log
-     * @param local what this replica knew to be committed
-     */
+    /** Starts an epoch at the log end, keeping the local high watermark clamped to the log. */
     void begin(long newLogStartOffset, long newLogEndOffset, long local) {
         checkLog(newLogStartOffset, newLogEndOffset);
         logStartOffset = newLogStartOffset;
@@ -33,11 +27,8 @@ final class HighWatermark {
     }
 
     /**
-     * Takes the ends of the log. A leader never truncates, so that a lower log end than the known one is old news.
-     *
-     * @param newLogStartOffset first offset of the log
-     * @param newLogEndOffset exclusive end of the log
-     * @return true if the start raised the value
+     * Updates the log bounds and returns whether the log start raised the value. A leader never truncates, so a lower
+     * log end is stale and ignored.
      */
     boolean onLog(long newLogStartOffset, long newLogEndOffset) {
         long end = Math.max(logEndOffset, newLogEndOffset);
@@ -49,12 +40,7 @@ final class HighWatermark {
         return raised;
     }
 
-    /**
-     * Raises the value to what all members of the maximal ISR have, never beyond the log end.
-     *
-     * @param acknowledged exclusive end of what all have, -1 if unknown
-     * @return true if the value moved
-     */
+    /** Advances to the offset acknowledged by the maximal ISR (-1 if unknown), and returns whether it moved. */
     boolean advanceTo(long acknowledged) {
         long target = Math.min(acknowledged, logEndOffset);
         if (target <= value) {
@@ -64,47 +50,24 @@ final class HighWatermark {
         return true;
     }
 
-    /**
-     * The exclusive end of what is committed.
-     *
-     * @return an offset from the log start to the log end
-     */
     long value() {
         return value;
     }
 
-    /**
-     * The log end with which the epoch began.
-     *
-     * @return an offset
-     */
     long epochStartOffset() {
         return epochStartOffset;
     }
 
-    /**
-     * The exclusive end of the log.
-     *
-     * @return an offset
-     */
     long logEndOffset() {
         return logEndOffset;
     }
 
-    /**
-     * What a follower must have to join the ISR: all that was committed, before or by this leader.
-     *
-     * @return an offset
-     */
+    /** Returns the offset needed to join the ISR, which covers the commits of this and all earlier leaders. */
     long joinOffset() {
         return Math.max(value, epochStartOffset);
     }
 
-    /**
-     * Tells whether clients may be shown the value as the end of the partition.
-     *
-     * @return true once it has reached the start of the epoch
-     */
+    /** Returns whether clients may be given the value as the partition's end offset. */
     boolean isVisible() {
         return value >= epochStartOffset;
     }

@@ -7,31 +7,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-sync replicas as their leader sees them: the stored ISR, at most one proposed one, and the progress of every
- * other replica.
+ * A leader's view of the ISR: the stored set, at most one proposed set, and each follower's progress.
  *
- * <p><b>Maximal ISR.</b> From the moment that a change is proposed until the record says how it ended, the change may
- * or may not be in force, and either set may elect the next leader. Until then a record is committed only if the
- * members of
- * <em>both</em> have it. The doubt ends when a record arrives whose partition epoch is not below the proposed one (ours
- * landed, or lost to another write and can never land), or when coordination answers that the proposal was refused.
+ * <p><b>Maximal ISR.</b> While a proposal is in flight, the next leader could be elected from either set, so a record
+ * commits only when the members of both have it. The proposal is resolved when it is rejected, or when a state arrives
+ * with at least the proposed partition epoch.
  *
- * <p><b>Shrinking</b> needs no proof: it is always safe. A member leaves when it was not fully caught up for the lag
- * time, when it lacked too many records for longer than a burst, or at once when its process is known dead: a newer
- * incarnation fetched or registered, its registration vanished, or a probe of it was refused. What would leave the ISR
- * below its minimum moves to the ELR in the same write, since nothing is committed without it from then on.
+ * <p><b>Shrinking</b> is always safe. A member is removed when it exceeds the {@link LagLimit}, or immediately when it
+ * is known to be dead: a newer incarnation appeared, its registration ended, or its port refused a connection. If the
+ * ISR falls below its minimum, commits stop and the same write moves the removed members to the ELR.
  *
- * <p><b>Growing</b> has four conditions: (1) the replica fetched in this epoch by the incarnation that is to join,
- * and since it left the ISR, if it was a member and lacks something, (2) up to both the high watermark and the epoch's
- * start offset, (3) it is registered as live and running under this incarnation, and (4) coordination accepts the write
- * on the condition that record and registration are unchanged.
+ * <p><b>Expanding</b> requires that (1) the joining incarnation has fetched in this epoch, and since its removal if it
+ * is behind; (2) it has reached both the high watermark and the epoch's start offset; (3) it is registered and running;
+ * and (4) neither the partition state nor the registration changes before the write.
  *
- * <p>Owned by the progress stage. Allocates only when it makes a proposal.
+ * <p>Owned by the progress stage. Allocates only for an ISR change.
  *
  * <p>Source: KIP-497, KIP-841, KIP-903, KIP-966; TLA+ AsyncIsr (HW over the union), Kip320 (start offset).
  */
 final class IsrTracker {
-    /** Pause after a refused proposal that left the record as it was, so that a stale view causes no hot loop. */
+    /** Backoff after a rejected proposal, so that a stale view does not cause a hot loop. */
     static final long RETRY_PAUSE_NS = 100_000_000L;
 
     private final Replica self;
@@ -45,15 +40,6 @@ final class IsrTracker {
     private boolean pausing;
     private long pauseUntilNs;
 
-    /**
-     * Makes the tracker of an epoch.
-     *
-     * @param state the record that began the epoch
-     * @param self the leader's process
-     * @param lag how far a member may be behind
-     * @param epochStartOffset end of the leader's log when the epoch began
-     * @param nowNs the time
-     */
     IsrTracker(PartitionState state, Replica self, LagLimit lag, long epochStartOffset, long nowNs) {
         this.self = self;
         this.epochStartOffset = epochStartOffset;
@@ -62,31 +48,17 @@ final class IsrTracker {
         onStored(state, nowNs);
     }
 
-    /**
-     * The record that is known to be stored.
-     *
-     * @return the record
-     */
     PartitionState stored() {
         return stored;
     }
 
-    /**
-     * The record that is proposed and in doubt.
-     *
-     * @return the record, null if there is none
-     */
+    /** Returns the proposal in flight, or null. */
     @Nullable
     PartitionState proposed() {
         return proposed;
     }
 
-    /**
-     * The progress of another replica.
-     *
-     * @param broker id of the broker
-     * @return its progress, null if the broker is not another replica
-     */
+    /** Returns null if the broker is not a follower of this partition. */
     @Nullable
     ReplicaProgress progress(int broker) {
         for (ReplicaProgress other : others) {
@@ -98,11 +70,8 @@ final class IsrTracker {
     }
 
     /**
-     * The exclusive end of what every member of the maximal ISR has.
-     *
-     * @param ownOffset exclusive end of what counts of the leader's own log
-     * @return an offset; -1 if a member has not fetched in this epoch, or if nothing may be committed because the
-     *     stored ISR is below its minimum or an eligible replica is outside it
+     * Returns the lowest offset acknowledged in the maximal ISR. Returns -1 if a member has not fetched in this epoch,
+     * the stored ISR is below its minimum, or the ELR is not empty.
      */
     long acknowledgedByAll(long ownOffset) {
         if (!stored.hasMinIsr() || !stored.elr().isEmpty()) {
@@ -115,14 +84,8 @@ final class IsrTracker {
         return acknowledged;
     }
 
-    /**
-     * Takes a record of this epoch.
-     *
-     * @param state the record
-     * @param nowNs the time
-     * @return false if it is not newer than the stored one
-     */
-    boolean onRecord(PartitionState state, long nowNs) {
+    /** Applies a stored state of this epoch. Returns false if it is not newer. */
+    boolean onStateChanged(PartitionState state, long nowNs) {
         if (state.partitionEpoch() <= stored.partitionEpoch()) {
             return false;
         }
@@ -135,13 +98,7 @@ final class IsrTracker {
         return true;
     }
 
-    /**
-     * Takes the definite answer that a proposal was not applied.
-     *
-     * @param rejected what was proposed
-     * @param nowNs the time
-     * @return false if it is not the one in doubt
-     */
+    /** Handles a definite rejection. Returns false if it is not for the proposal in flight. */
     boolean onRejected(PartitionState rejected, long nowNs) {
         PartitionState inDoubt = proposed;
         if (inDoubt == null
@@ -155,11 +112,6 @@ final class IsrTracker {
         return true;
     }
 
-    /**
-     * Takes the registered brokers.
-     *
-     * @param liveAndRunning all that are registered and do not leave
-     */
     void onRegistrations(List<Replica> liveAndRunning) {
         registrations = List.copyOf(liveAndRunning);
         registrationsKnown = true;
@@ -168,15 +120,7 @@ final class IsrTracker {
         }
     }
 
-    /**
-     * The next change to ask for. What is returned is in doubt from now on.
-     *
-     * @param joinOffset what a joiner must have
-     * @param logEndOffset exclusive end of the leader's log
-     * @param ownOffset exclusive end of what counts of it
-     * @param nowNs the time
-     * @return the record to propose, null if no change is wanted or one is in doubt
-     */
+    /** Returns the next proposal and marks it in flight; null if none is needed or one is already in flight. */
     @Nullable
     PartitionState propose(long joinOffset, long logEndOffset, long ownOffset, long nowNs) {
         if (proposed != null || (pausing && nowNs - pauseUntilNs < 0)) {
@@ -185,11 +129,11 @@ final class IsrTracker {
         pausing = false;
         PartitionState next;
         if (stored.lacksLossOffset()) {
-            // First the loss is told, so that it stands in the record whoever leads next.
+            // Store the loss offset first, so that it survives a leader change.
             next = stored.withLossFrom(epochStartOffset);
         } else if (stored.durability() == Durability.FSYNCING && acknowledgedByAll(ownOffset) >= epochStartOffset) {
-            // All that was committed in earlier epochs lies below, and every member has forced it.
-            next = stored.withAllForced();
+            // Every member has now fsynced all records committed in earlier epochs.
+            next = stored.withFsyncComplete();
         } else {
             next = shrunk(logEndOffset, nowNs);
         }
@@ -205,12 +149,6 @@ final class IsrTracker {
         return next;
     }
 
-    /**
-     * Takes the news that the log grew.
-     *
-     * @param logEndBefore exclusive end of the log until now
-     * @param nowNs the time
-     */
     void onLogGrew(long logEndBefore, long nowNs) {
         for (ReplicaProgress other : others) {
             other.onLogGrew(logEndBefore, nowNs);
@@ -235,7 +173,7 @@ final class IsrTracker {
         return stored.withIsr(isr, isr.size() < stored.effectiveMinIsr() ? elr : List.of());
     }
 
-    /** One joiner per proposal, so that one whose registration changed holds up no other for longer than a write. */
+    /** Adds one replica per proposal, so that a changed registration delays the others by at most one write. */
     private @Nullable PartitionState grown(long joinOffset, long logEndOffset) {
         for (ReplicaProgress other : others) {
             if (other.mayJoin(joinOffset, logEndOffset)) {

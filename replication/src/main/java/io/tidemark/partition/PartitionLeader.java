@@ -4,33 +4,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's decisions: what is committed, who is in sync, and which fetches count.
- *
- * <p>Rules:
- *
+ * A leader's state machine: validates fetches, advances the high watermark and proposes ISR changes.
  * <ol>
- *   <li>A fetch in this epoch acknowledges everything below its offset, by the incarnation that sent it. The caller
- *       asks the log first whether the fetch diverges; a diverging fetch acknowledges nothing and is not told here.
- *   <li>The high watermark is the least end among the members of the maximal ISR (see {@link IsrTracker}), each counted
- *       only if it fetched in this epoch under the incarnation in the record; and it moves only while the
- *       <em>stored</em> ISR has its minimum and no eligible replica stays outside. Else it stands still.
- *   <li>The leader's own end is that of its log, or, where the record demands {@link Durability#isForced}, the end of
- *       what was forced to its disk. A follower of such a partition fetches from its end only when all of its log is
- *       forced, so that rule 1 is a promise about its disk.
- *   <li>An epoch starts at the log end that its leader had. The high watermark stays what the leader knew as a follower
- *       until fetches move it; clients are shown no end offset until it has reached the start of the epoch.
- *   <li>Changes of the ISR are proposals, one at a time. Safety never depends on time: the lag time only decides
- *       whether a proposal is made.
- *   <li>A requester with an older epoch or incarnation changes nothing; one with a newer epoch is told to ask again.
+ * <li>A fetch in this epoch acknowledges everything below its offset, for the incarnation that sent it. The caller
+ * filters out diverging fetches.
+ * <li>The high watermark is the lowest offset acknowledged in the maximal ISR (see {@link IsrTracker}). Each member
+ * must have fetched in this epoch under the incarnation of its entry. It advances only while the stored ISR meets min
+ * ISR and the ELR is empty.
+ * <li>If {@link Durability#requiresFsync}, the leader counts only its flushed offset, and followers
+ *       fsync before they fetch.
+ * <li>An epoch starts at the leader's log end. Clients get no end offset until the high watermark reaches it.
+ * <li>ISR changes are proposed one at a time. Time only triggers proposals; safety never depends on it.
+ * <li>A fetch with an older epoch or incarnation has no effect. One with a newer epoch must be retried.
  * </ol>
  *
- * <p>Owned by the progress stage; not thread-safe. Time is any monotonic nanosecond clock that may wrap.
- * {@link #onFollowerFetch}, {@link #onLogEnd} and {@link #tick} do not allocate unless they propose a change.
+ * <p>Owned by the progress stage; not thread-safe. Times come from a monotonic clock that may wrap. {@link
+ * #onFollowerFetch}, {@link #onLogEnd} and {@link #tick} allocate only for a proposal.
  *
  * <p>Source: KIP-207, KIP-320, KIP-497, KIP-841, KIP-903, KIP-966.
  */
 public final class PartitionLeader {
-    /** Stands for "no offset". */
     public static final long NO_OFFSET = -1;
 
     private final PartitionId id;
@@ -40,17 +33,8 @@ public final class PartitionLeader {
     private final HighWatermark highWatermark = new HighWatermark();
     private @Nullable List<Replica> registrations;
     private @Nullable IsrTracker isr;
-    /** Nothing counts as forced before the log says so. */
     private long flushedOffset;
 
-    /**
-     * Makes a leader that has no epoch yet.
-     *
-     * @param id the partition
-     * @param self this broker's process
-     * @param lag how far a follower may be behind before it leaves the ISR
-     * @param out receiver of decisions
-     */
     public PartitionLeader(PartitionId id, Replica self, LagLimit lag, LeaderDecisions out) {
         this.id = id;
         this.self = self;
@@ -59,16 +43,8 @@ public final class PartitionLeader {
     }
 
     /**
-     * Begins an epoch. Nothing of an earlier one counts any more; proposals of it that are still in doubt are decided
-     * by the record that began this one. Followers of the ISR get the whole lag time.
-     *
-     * @param state the record that makes this process the leader
-     * @param logStartOffset first offset of the local log
-     * @param logEndOffset exclusive end of the local log, which becomes the epoch's start
-     * @param localHighWatermark what this replica knew to be committed; a hint that is clamped to the log
-     * @param nowNs the time
-     * @throws IllegalArgumentException if the record names another leader or the offsets are out of order
-     * @throws IllegalStateException if the epoch is not higher than the one before
+     * Starts a higher epoch, discarding earlier progress and proposals. ISR members get the full lag time. The local
+     * high watermark is clamped to the log.
      */
     public void begin(
             PartitionState state, long logStartOffset, long logEndOffset, long localHighWatermark, long nowNs) {
@@ -78,7 +54,7 @@ public final class PartitionLeader {
         }
         IsrTracker before = isr;
         if (before != null && state.leaderEpoch() <= before.stored().leaderEpoch()) {
-            throw new IllegalStateException("a leader enters an epoch once, in order: partition=" + id
+            throw new IllegalStateException("a leader's epoch must increase: partition=" + id
                     + ", leaderEpoch=" + state.leaderEpoch() + ", current="
                     + before.stored().leaderEpoch());
         }
@@ -93,33 +69,25 @@ public final class PartitionLeader {
     }
 
     /**
-     * Takes a stored record of this epoch: an own proposal that landed, or a write of the controller. One that is not
-     * newer than what is known changes nothing.
+     * Applies a state stored by this leader or the controller. Stale states are ignored.
      *
-     * @param state the record
-     * @param nowNs the time
-     * @throws IllegalArgumentException if the record belongs to a later epoch, which needs {@link #begin} or the end of
-     *     leadership
+     * @throws IllegalArgumentException if it has a later leader epoch, which requires {@link #begin} or resigning
      */
     public void onStateCommitted(PartitionState state, long nowNs) {
         IsrTracker tracker = tracker();
         int epoch = tracker.stored().leaderEpoch();
         if (state.leaderEpoch() > epoch) {
-            throw new IllegalArgumentException("a record of a later epoch ends this leadership: partition=" + id
+            throw new IllegalArgumentException("the partition state has a later leader epoch: partition=" + id
                     + ", leaderEpoch=" + state.leaderEpoch() + ", current=" + epoch);
         }
-        if (state.leaderEpoch() == epoch && tracker.onRecord(state, nowNs)) {
+        if (state.leaderEpoch() == epoch && tracker.onStateChanged(state, nowNs)) {
             decide(tracker, nowNs);
         }
     }
 
     /**
-     * Takes the definite answer that a proposal was not applied and never will be: its conditions did not hold. The
-     * record as it was read after that goes to {@link #onStateCommitted}, before or after this call. An answer to
-     * another proposal than the one in doubt changes nothing, so that late answers are harmless.
-     *
-     * @param proposed the record that was proposed
-     * @param nowNs the time
+     * Handles a proposal that definitely failed. The current state goes to {@link #onStateCommitted} before or after
+     * this call. Late results of earlier proposals are ignored.
      */
     public void onIsrProposalFailed(PartitionState proposed, long nowNs) {
         IsrTracker tracker = tracker();
@@ -129,32 +97,18 @@ public final class PartitionLeader {
     }
 
     /**
-     * Whether a follower's log is no prefix of this leader's. It is one if the leader has the epoch of the follower's
-     * last batch and did not end it before the follower's end.
+     * Returns whether the follower's log is not a prefix of the leader's (KIP-320).
      *
-     * <p>Source: KIP-320.
-     *
-     * @param lastFetchedEpoch epoch of the follower's last batch, {@link EpochHistory#NO_EPOCH} if it has none
-     * @param fetchOffset exclusive end of the follower's log
-     * @param knownEpoch the largest epoch in the leader's log that is not above {@code lastFetchedEpoch}
-     * @param knownEndOffset where that one ends in the leader's log
-     * @return true if the follower must cut its log before it is given more
+     * @param lastFetchedEpoch the epoch of the follower's last batch, or {@link EpochHistory#NO_EPOCH}
+     * @param knownEpoch the leader's largest epoch not above {@code lastFetchedEpoch}
+     * @param knownEndOffset the end of that epoch in the leader's log
      */
     public static boolean diverges(int lastFetchedEpoch, long fetchOffset, int knownEpoch, long knownEndOffset) {
         return lastFetchedEpoch != EpochHistory.NO_EPOCH
                 && (knownEpoch != lastFetchedEpoch || knownEndOffset < fetchOffset);
     }
 
-    /**
-     * Takes a follower's fetch that does not diverge.
-     *
-     * @param broker id of the follower
-     * @param incarnation its registration number
-     * @param leaderEpoch the epoch that it asks in
-     * @param fetchOffset the next offset that it wants; it has everything below
-     * @param nowNs the time
-     * @return whether the fetch counts; anything but {@link FetchCheck#OK} changed nothing
-     */
+    /** Handles a fetch that does not diverge. */
     public FetchCheck onFollowerFetch(int broker, long incarnation, int leaderEpoch, long fetchOffset, long nowNs) {
         IsrTracker tracker = tracker();
         int epoch = tracker.stored().leaderEpoch();
@@ -176,15 +130,7 @@ public final class PartitionLeader {
         return FetchCheck.OK;
     }
 
-    /**
-     * Takes the ends of the local log.
-     *
-     * @param logEndOffset exclusive end; one below the known end is old news, as when records were appended between
-     *     the election and {@link #begin}
-     * @param logStartOffset first offset
-     * @param nowNs the time
-     * @throws IllegalArgumentException if the log start lies beyond the log end
-     */
+    /** Updates the log bounds. A lower log end, as from an append that preceded {@link #begin}, is ignored. */
     public void onLogEnd(long logEndOffset, long logStartOffset, long nowNs) {
         IsrTracker tracker = tracker();
         if (logEndOffset > highWatermark.logEndOffset()) {
@@ -196,12 +142,7 @@ public final class PartitionLeader {
         advance(tracker);
     }
 
-    /**
-     * Takes the news of how much of the local log is forced to the disk. Changes nothing unless the record demands it.
-     *
-     * @param offset exclusive end of what is forced; a lower one than the known one is old news, since a leader never
-     *     truncates
-     */
+    /** Updates the flushed offset. A leader never truncates, so a lower value is stale and ignored. */
     public void onFlushed(long offset) {
         if (offset > flushedOffset) {
             flushedOffset = offset;
@@ -210,12 +151,8 @@ public final class PartitionLeader {
     }
 
     /**
-     * Takes evidence that a process is dead: a probe of its port was refused or met another incarnation. It leaves the
-     * ISR at once. A later fetch of the same incarnation refutes the evidence.
-     *
-     * @param broker id of the broker
-     * @param incarnation the dead incarnation; all lower ones are dead too
-     * @param nowNs the time
+     * Proposes removing a broker whose incarnations up to the given one are reported dead. A later fetch from that
+     * incarnation overrides the report.
      */
     public void onPeerDead(int broker, long incarnation, long nowNs) {
         IsrTracker tracker = tracker();
@@ -226,13 +163,7 @@ public final class PartitionLeader {
         }
     }
 
-    /**
-     * Takes the registered brokers. To be called once before or after {@link #begin} and then at each change; without
-     * it no follower can join the ISR.
-     *
-     * @param liveAndRunning all brokers that are registered and do not leave, with their current incarnations
-     * @param nowNs the time
-     */
+    /** Sets the running brokers, before or after {@link #begin}. No follower can join the ISR until this is called. */
     public void onBrokers(List<Replica> liveAndRunning, long nowNs) {
         registrations = List.copyOf(liveAndRunning);
         IsrTracker tracker = isr;
@@ -242,71 +173,36 @@ public final class PartitionLeader {
         }
     }
 
-    /**
-     * Looks for followers that have lagged too long, and repeats a refused proposal that is still wanted. To be called
-     * several times per lag time.
-     *
-     * @param nowNs the time
-     */
+    /** Checks for lagging followers and retries rejected proposals. Call several times per lag period. */
     public void tick(long nowNs) {
         decide(tracker(), nowNs);
     }
 
-    /**
-     * The exclusive end of what is committed.
-     *
-     * @return an offset from the log start to the log end; it never goes back within an epoch
-     */
     public long highWatermark() {
         return highWatermark.value();
     }
 
-    /**
-     * Tells whether records with acks ALL may be appended.
-     *
-     * @return true if the stored ISR has its minimum
-     */
-    public boolean acceptsAcksAll() {
-        return tracker().stored().hasMinIsr();
-    }
-
-    /**
-     * The log end with which this epoch began.
-     *
-     * @return an offset
-     */
     public long epochStartOffset() {
         return highWatermark.epochStartOffset();
     }
 
-    /**
-     * The record that is known to be stored.
-     *
-     * @return the record
-     */
     public PartitionState state() {
         return tracker().stored();
     }
 
-    /**
-     * Tells whether the outcome of a proposal is still open.
-     *
-     * @return true from {@link LeaderDecisions#proposeIsr} until the answer or a newer record
-     */
     public boolean isProposalInDoubt() {
         return tracker().proposed() != null;
     }
 
     /**
-     * The end of the partition as clients may see it. It never goes back over changes of leader.
-     *
-     * @return the high watermark, {@link #NO_OFFSET} while it is below the start of this epoch
+     * Returns the high watermark, or {@link #NO_OFFSET} while it is below the epoch's start. Clients therefore never
+     * see the end offset decrease across leader changes.
      */
     public long endOffsetForClients() {
         return highWatermark.isVisible() ? highWatermark.value() : NO_OFFSET;
     }
 
-    /** A proposal is made before the watermark moves, so that a replica that joins is counted from then on. */
+    /** Proposes before advancing, so that a joining replica already limits the high watermark. */
     private void decide(IsrTracker tracker, long nowNs) {
         PartitionState proposal = out.isIsrFrozen()
                 ? null
@@ -323,7 +219,6 @@ public final class PartitionLeader {
         }
     }
 
-    /** What counts of the leader's own log. */
     private long ownOffset(IsrTracker tracker) {
         return tracker.stored().durability().promised(highWatermark.logEndOffset(), flushedOffset);
     }

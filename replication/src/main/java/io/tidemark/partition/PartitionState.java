@@ -6,39 +6,29 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The state record of a partition: the one truth about who holds it, who leads it and who is in sync, changed only by
- * conditional writes.
+ * The replicas, leader and ISR of a partition, changed only by conditional writes. Immutable.
  *
- * <p>Rules that every record keeps, checked on construction:
- *
+ * <p>The constructor enforces these rules:
  * <ul>
- *   <li>The assignment is not empty, names no broker twice, and its first broker is the preferred leader.
- *   <li>The leader, if there is one, is in the ISR.
- *   <li>Every member of ISR and ELR is in the assignment or being added; ISR and ELR share no broker.
- *   <li>While a reassignment is under way, its target has those of the assignment that stay, and those that are added.
- *   <li>The ELR is empty when the ISR has {@link #effectiveMinIsr()} members or more.
+ * <li>The assignment is not empty and has no duplicates.
+ * <li>The leader, if any, is in the ISR.
+ * <li>The ISR and ELR are disjoint, and their members are assigned or being added.
+ * <li>A reassignment's target is the assignment plus {@code adding} minus {@code removing}.
+ * <li>The ELR is empty if the ISR has at least {@link #effectiveMinIsr()} members.
  * </ul>
- *
- * <p>{@code partitionEpoch} is raised by one in every write, {@code leaderEpoch} with every change of the leader or of
- * its incarnation, when a broker holds the partition no more, and when copies count by another rule. Immutable.
  *
  * <p>Source: KIP-497 (partition epoch), KIP-903 (incarnations), KIP-966 (eligible leader replicas), KIP-455 (adding and
  * removing).
  *
- * @param assignment ids of the brokers that hold the partition, the preferred leader first
- * @param adding ids of brokers that a reassignment adds
- * @param removing ids of brokers that a reassignment removes
- * @param leader the leader, {@link Replica#NONE} if there is none
- * @param leaderEpoch term of the leader, from 0
- * @param partitionEpoch number of writes of this record, from 0
- * @param isr in-sync replicas
- * @param elr eligible leader replicas: they left the ISR while it was below its minimum, and hold all that is committed
- * @param minIsr wanted minimum of in-sync replicas, at least 1
- * @param durability when a copy counts
- * @param controllerEpoch term of the controller that wrote last, from 0
- * @param target ids of the brokers that hold the partition after the reassignment under way, the preferred leader
- *     first; empty if none is under way
- * @param loss the last time that committed records may have been lost
+ * @param assignment broker ids, preferred leader first
+ * @param leader the leader, or {@link Replica#NONE}
+ * @param leaderEpoch incremented when the leader, its incarnation or the durability changes, or a replica is removed
+ * @param partitionEpoch incremented by every write, and so by every {@code with} method but {@link
+ *     #withControllerEpoch}
+ * @param elr eligible leader replicas: they left an ISR that fell below its minimum, and hold all committed records
+ * @param controllerEpoch the epoch of the last controller that wrote the state
+ * @param target the assignment after the reassignment in progress; empty if there is none
+ * @param loss the most recent possible loss of committed records
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -54,24 +44,6 @@ public record PartitionState(
         long controllerEpoch,
         List<Integer> target,
         RecordLoss loss) {
-    /**
-     * Checks the rules above and copies the lists.
-     *
-     * @param assignment ids of the brokers that hold the partition
-     * @param adding ids of brokers that a reassignment adds
-     * @param removing ids of brokers that a reassignment removes
-     * @param leader the leader
-     * @param leaderEpoch term of the leader
-     * @param partitionEpoch number of writes of this record
-     * @param isr in-sync replicas
-     * @param elr eligible leader replicas
-     * @param minIsr wanted minimum of in-sync replicas
-     * @param durability when a copy counts
-     * @param controllerEpoch term of the controller that wrote last
-     * @param target ids of the brokers that hold the partition in the end
-     * @param loss the last time that committed records may have been lost
-     * @throws IllegalArgumentException if a rule is broken; the message names it
-     */
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -103,17 +75,7 @@ public record PartitionState(
         checkElr(isr, elr, Math.min(minIsr, assignment.size()));
     }
 
-    /**
-     * The record of a new partition: epoch 0, nobody eligible outside the ISR, the given ISR led by its first member.
-     *
-     * @param assignment ids of the brokers that hold the partition
-     * @param isr in-sync replicas, not empty; the first one leads
-     * @param minIsr wanted minimum of in-sync replicas
-     * @param durability when a copy counts
-     * @param controllerEpoch term of the controller that creates it
-     * @return the record
-     * @throws IllegalArgumentException if a rule of the record is broken
-     */
+    /** Returns the state of a new partition, led by the first ISR member. */
     public static PartitionState initial(
             List<Integer> assignment, List<Replica> isr, int minIsr, Durability durability, long controllerEpoch) {
         check(!isr.isEmpty(), "a new partition needs a live replica: isr=[], assignment=" + assignment);
@@ -133,85 +95,38 @@ public record PartitionState(
                 RecordLoss.NONE);
     }
 
-    /**
-     * The minimum of in-sync replicas that can be asked of this assignment.
-     *
-     * @return the smaller of {@code minIsr} and the number of assigned brokers
-     */
     public int effectiveMinIsr() {
         return Math.min(minIsr, assignment.size());
     }
 
-    /**
-     * Tells whether the ISR has its minimum, without which nothing is committed.
-     *
-     * @return true if it has
-     */
     public boolean hasMinIsr() {
         return isr.size() >= effectiveMinIsr();
     }
 
-    /**
-     * Tells whether this very incarnation is in sync.
-     *
-     * @param broker id of the broker
-     * @param incarnation its registration number
-     * @return true if the ISR has this pair
-     */
     public boolean isInIsr(int broker, long incarnation) {
         return incarnationIn(isr, broker) == incarnation && incarnation >= 0;
     }
 
-    /**
-     * The incarnation under which a broker is in the ISR.
-     *
-     * @param broker id of the broker
-     * @return its incarnation, -1 if the broker is not in the ISR
-     */
+    /** Returns the incarnation of the broker's ISR entry, or -1. */
     public long isrIncarnation(int broker) {
         return incarnationIn(isr, broker);
     }
 
-    /**
-     * The incarnation under which a broker is in the ELR.
-     *
-     * @param broker id of the broker
-     * @return its incarnation, -1 if the broker is not in the ELR
-     */
+    /** Returns the incarnation of the broker's ELR entry, or -1. */
     public long elrIncarnation(int broker) {
         return incarnationIn(elr, broker);
     }
 
-    /**
-     * Tells whether a broker has or gets a copy.
-     *
-     * @param broker id of the broker
-     * @return true if it is assigned or being added
-     */
     public boolean isReplica(int broker) {
         return assignment.contains(broker) || adding.contains(broker);
     }
 
-    /**
-     * Tells whether this record was written after another one of the same partition.
-     *
-     * @param other the other record
-     * @return true if (leaderEpoch, partitionEpoch) is greater
-     */
     public boolean isNewerThan(PartitionState other) {
         return leaderEpoch != other.leaderEpoch
                 ? leaderEpoch > other.leaderEpoch
                 : partitionEpoch > other.partitionEpoch;
     }
 
-    /**
-     * The next record with another ISR, as its leader writes it.
-     *
-     * @param newIsr in-sync replicas, with the leader
-     * @param newElr eligible leader replicas
-     * @return the record, its partition epoch raised by one
-     * @throws IllegalArgumentException if a rule of the record is broken
-     */
     public PartitionState withIsr(List<Replica> newIsr, List<Replica> newElr) {
         Draft next = new Draft(this);
         next.isr = newIsr;
@@ -219,15 +134,6 @@ public record PartitionState(
         return next.build();
     }
 
-    /**
-     * The next record with a new leader: both epochs raised by one.
-     *
-     * @param newLeader the leader
-     * @param newIsr in-sync replicas, with the leader
-     * @param newElr eligible leader replicas
-     * @return the record
-     * @throws IllegalArgumentException if a rule of the record is broken
-     */
     public PartitionState withLeader(Replica newLeader, List<Replica> newIsr, List<Replica> newElr) {
         Draft next = new Draft(this);
         next.leader = newLeader;
@@ -237,21 +143,12 @@ public record PartitionState(
         return next.build();
     }
 
-    /**
-     * The next record in a new epoch of the same leader, in which nothing counts that was fetched before.
-     *
-     * @return the record, both epochs raised by one
-     */
+    /** Bumps the leader epoch, which invalidates all earlier fetches. */
     public PartitionState withNextEpoch() {
         return withLeader(leader, isr, elr);
     }
 
-    /**
-     * The next record with a leader that may lack committed records: it alone is in sync, and the loss is noted.
-     *
-     * @param newLeader the leader
-     * @return the record, both epochs raised by one
-     */
+    /** Makes the new leader the only ISR member and declares a possible loss. */
     public PartitionState withUncleanLeader(Replica newLeader) {
         Draft next = new Draft(this);
         next.leader = newLeader;
@@ -262,33 +159,18 @@ public record PartitionState(
         return next.build();
     }
 
-    /**
-     * Whether the leader has yet to tell from where on records may have been lost when its epoch began.
-     *
-     * @return true in an epoch that began with a loss, until {@link #withLossFrom}
-     */
+    /** Returns whether this epoch began with a loss whose offset the leader has not stored yet. */
     public boolean lacksLossOffset() {
         return loss.leaderEpoch() == leaderEpoch && loss.fromOffset() < 0 && !loss.isNone();
     }
 
-    /**
-     * The next record, in which the leader tells from where on records may have been lost.
-     *
-     * @param fromOffset end of its log when its epoch began
-     * @return the record, its partition epoch raised by one
-     */
+    /** Records the leader's epoch start offset as the start of the loss. */
     PartitionState withLossFrom(long fromOffset) {
         Draft next = new Draft(this);
         next.loss = new RecordLoss(leaderEpoch, fromOffset);
         return next.build();
     }
 
-    /**
-     * The same record in the name of a controller's term. Epochs of the partition stay.
-     *
-     * @param epoch the controller's epoch
-     * @return the record
-     */
     public PartitionState withControllerEpoch(long epoch) {
         Draft same = new Draft(this);
         same.partitionEpoch = partitionEpoch;
@@ -296,25 +178,13 @@ public record PartitionState(
         return same.build();
     }
 
-    /**
-     * Whether a reassignment is under way.
-     *
-     * @return true from its start to its switch or cancel
-     */
     public boolean isReassigning() {
         return !target.isEmpty();
     }
 
     /**
-     * The next record with other replicas. Members of ISR and ELR that hold the partition no more are dropped. If a
-     * broker does, the leader epoch is raised too, so that no fetch that it has under way counts any more: it may
-     * delete its log, and be added again.
-     *
-     * @param newAssignment ids of the brokers that hold the partition
-     * @param newTarget ids of the brokers that are to hold it in the end; empty if those of the assignment are
-     * @param newLeader the leader, which must be in the ISR
-     * @return the record, its partition epoch raised by one
-     * @throws IllegalArgumentException if a rule of the record is broken
+     * Changes the replicas and drops removed ones from the ISR and ELR. A removal bumps the leader epoch to invalidate
+     * fetches in flight, because the removed broker may delete its log and be added again.
      */
     public PartitionState withReplicas(List<Integer> newAssignment, List<Integer> newTarget, Replica newLeader) {
         List<Integer> added = newTarget.stream()
@@ -347,14 +217,7 @@ public record PartitionState(
         return next.build();
     }
 
-    /**
-     * The target that follows from what is added and removed: what stays in its order, then what is added.
-     *
-     * @param assignment ids of the brokers that hold the partition
-     * @param adding ids of brokers that a reassignment adds
-     * @param removing ids of brokers that a reassignment removes
-     * @return ids of the brokers that hold the partition in the end; empty if none is added or removed
-     */
+    /** Returns the retained replicas followed by the added ones, or empty if nothing is added or removed. */
     public static List<Integer> targetOf(List<Integer> assignment, List<Integer> adding, List<Integer> removing) {
         if (adding.isEmpty() && removing.isEmpty()) {
             return List.of();
@@ -370,17 +233,11 @@ public record PartitionState(
         checkBrokers("target", target);
         check(
                 new HashSet<>(target).equals(new HashSet<>(targetOf(assignment, adding, removing))),
-                "the target must be what stays and what is added: target=" + target + ", assignment=" + assignment
-                        + ", adding=" + adding + ", removing=" + removing);
+                "the target must consist of the retained and added replicas: target=" + target + ", assignment="
+                        + assignment + ", adding=" + adding + ", removing=" + removing);
     }
 
-    /**
-     * The record with another minimum of in-sync replicas. What is eligible beside the ISR is so only while the ISR is
-     * below its minimum.
-     *
-     * @param newMinIsr wanted minimum, at least 1
-     * @return the next record, in the same leader epoch
-     */
+    /** Changes min ISR, and clears the ELR if the ISR meets the new minimum. */
     public PartitionState withMinIsr(int newMinIsr) {
         boolean isEnough = isr.size() >= Math.min(newMinIsr, assignment.size());
         Draft next = new Draft(this);
@@ -390,11 +247,8 @@ public record PartitionState(
     }
 
     /**
-     * The record with another durability, in a new epoch of the same leader: what was fetched before says nothing of
-     * the disks. The way to {@link Durability#FSYNCED} leads over {@link Durability#FSYNCING}.
-     *
-     * @param wanted when a copy is to count
-     * @return the next record; both epochs raised by one
+     * Changes the durability in a new leader epoch, because earlier fetches did not imply an fsync. A change to {@link
+     * Durability#FSYNCED} passes through {@link Durability#FSYNCING}.
      */
     public PartitionState withDurability(Durability wanted) {
         Draft next = new Draft(this);
@@ -403,12 +257,8 @@ public record PartitionState(
         return next.build();
     }
 
-    /**
-     * The next record once all that is committed was forced by every member.
-     *
-     * @return the record, its partition epoch raised by one
-     */
-    PartitionState withAllForced() {
+    /** Completes the change to FSYNCED, once every member has fsynced all committed records. */
+    PartitionState withFsyncComplete() {
         Draft next = new Draft(this);
         next.durability = Durability.FSYNCED;
         return next.build();
@@ -460,7 +310,7 @@ public record PartitionState(
         }
     }
 
-    /** The next record of the same leader epoch: what is not set stays as it is. */
+    /** A mutable copy with the next partition epoch. */
     private static final class Draft {
         private Durability durability;
         private List<Integer> assignment;

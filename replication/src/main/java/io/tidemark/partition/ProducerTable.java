@@ -4,30 +4,27 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log holds of each idempotent producer: its epoch and its last {@value #BATCHES_KEPT} batches, by which a
- * repeated batch is told from a new one.
+ * Detects duplicate batches from idempotent producers, using each one's epoch and last {@value #BATCHES_KEPT} batches.
  *
- * <p>The table is a function of the log. It is fed by every batch that is appended, as leader or follower; after the
- * log was opened or truncated it is cleared and fed again from the log, and from what a snapshot of an earlier table
- * says of its beginning. So a retry that meets another leader gets the same answer.
+ * <p>The table is derived from the log. Leaders and followers update it on every append, and rebuild it from a snapshot
+ * and the log after an open or truncation. A retry therefore gets the same result from a new leader.
  *
- * <p>A producer may have at most {@value #BATCHES_KEPT} batches in flight. Sequence numbers count records and run from
- * 2147483647 to 0. At most {@value #PRODUCERS_MAX} producers are kept; the one whose last batch is oldest goes first.
- * One that was idle for {@value #IDLE_HOURS_MAX} hours is forgotten; a new table begins to count anew, since only a
- * clock that may jump could say how long a producer was idle before.
+ * <p>Sequence numbers count records and wrap from 2147483647 to 0. Above {@value #PRODUCERS_MAX} producers, the least
+ * recently active is evicted. Producers expire after {@value #IDLE_HOURS_MAX} idle hours. A rebuild resets idle times,
+ * because recovering them would depend on the wall clock.
  *
- * <p>Owned by the append stage; not thread-safe. Nothing is allocated for a batch of a known producer.
+ * <p>Owned by the append stage; not thread-safe. Does not allocate for a known producer.
  *
  * <p>Source: KIP-98, KIP-360; KAFKA-7692 (wrap); Redpanda #3039 (why five batches and not one).
  */
 public final class ProducerTable {
-    /** Batches remembered per producer, and so the most that it may have in flight. */
+    /** Also the maximum number of batches that a producer may have in flight. */
     public static final int BATCHES_KEPT = 5;
-    /** Producers remembered per partition. */
+
     public static final int PRODUCERS_MAX = 16_384;
-    /** Hours without a batch after which a producer is forgotten: what Kafka's producer.id.expiration.ms says. */
+    /** Matches the default of Kafka's producer.id.expiration.ms. */
     public static final int IDLE_HOURS_MAX = 24;
-    /** Stands for "no producer id": such batches are neither checked nor remembered. */
+    /** Batches without a producer id are neither checked nor tracked. */
     public static final long NO_PRODUCER_ID = -1;
 
     private static final int SEQUENCE_MASK = Integer.MAX_VALUE;
@@ -39,52 +36,35 @@ public final class ProducerTable {
     private long duplicateBaseOffset = -1;
     private long duplicateNextOffset = -1;
 
-    /** Makes an empty table. */
     public ProducerTable() {
         clear();
     }
 
-    /** Is told of the batches that a table remembers. */
+    /** Receives the batches of {@link #forEach}. */
     @FunctionalInterface
     public interface Visitor {
-        /**
-         * Takes the next batch.
-         *
-         * @param producerId the producer
-         * @param epoch the producer's epoch
-         * @param baseSequence sequence number of the first record
-         * @param baseOffset offset of the first record
-         * @param nextOffset exclusive end of the batch
-         * @param timestamp greatest timestamp of the batch
-         */
         void onBatch(long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp);
     }
 
-    /** What a batch of a producer is. */
+    /** The result of {@link #check}. */
     public enum Check {
         /** The next batch in order: append it. */
         APPEND,
-        /** It is in the log: answer with the offsets that it got there. */
+        /** Already in the log: reply with the original offsets. */
         DUPLICATE,
-        /** It was in the log before the batches that are remembered: never append it, its offsets are unknown. */
+        /** A duplicate older than the retained batches, so its offsets are unknown. */
         DUPLICATE_UNKNOWN,
-        /** Batches before it are missing, or it does not match what was sent under these sequence numbers. */
+        /** There is a sequence gap, or the batch differs from the one stored under its sequence numbers. */
         OUT_OF_ORDER,
         /** The producer has a newer epoch. */
         STALE_EPOCH,
-        /** The log knows nothing of this producer, and the batch is not its first. */
+        /** The producer is unknown, and the batch does not start at sequence 0. */
         UNKNOWN_PRODUCER
     }
 
     /**
-     * Judges a batch before it is appended. Changes nothing but what {@link #duplicateBaseOffset()} and
-     * {@link #duplicateNextOffset()} answer.
-     *
-     * @param producerId the producer, {@link #NO_PRODUCER_ID} if it is not idempotent
-     * @param epoch the producer's epoch
-     * @param baseSequence sequence number of the first record, from 0
-     * @param recordCount number of records, at least 1
-     * @return what it is
+     * Classifies a batch before it is appended. For {@link Check#DUPLICATE}, sets {@link #duplicateBaseOffset()} and
+     * {@link #duplicateNextOffset()}; has no other effect.
      */
     public Check check(long producerId, short epoch, int baseSequence, int recordCount) {
         if (producerId < 0) {
@@ -124,24 +104,17 @@ public final class ProducerTable {
         if (ahead < HALF_RANGE) {
             return Check.OUT_OF_ORDER;
         }
-        // The batch lies behind. It is a late repetition only if all of it lies before the oldest batch remembered;
-        // what overlaps a remembered batch without being equal to it was never sent like this.
+        // The sequence is behind. It is an old duplicate only if it ends before the oldest retained batch; a partial
+        // overlap with a retained batch cannot be a retry.
         int oldestSequence = entry.baseSequences[entry.slot(entry.count - 1)];
         int gap = (oldestSequence - plus(baseSequence, recordCount)) & SEQUENCE_MASK;
-        boolean before = gap < HALF_RANGE && (entry.forgotSome || oldestSequence != 0);
+        boolean before = gap < HALF_RANGE && (entry.hasEvicted || oldestSequence != 0);
         return before ? Check.DUPLICATE_UNKNOWN : Check.OUT_OF_ORDER;
     }
 
     /**
-     * Remembers a batch of the log. Batches of a producer come in the order of the log. There is one sequence number
-     * for each offset of the batch, also when compaction has left fewer records.
-     *
-     * @param producerId the producer; nothing happens if it is negative
-     * @param epoch the producer's epoch
-     * @param baseSequence sequence number of the first record; nothing happens if it is negative
-     * @param baseOffset offset of the first record
-     * @param nextOffset exclusive end of the batch
-     * @param timestamp greatest timestamp of the batch; only kept for who asks by {@link #forEach}
+     * Records an appended batch, in log order. Each offset uses one sequence number, even if compaction removed its
+     * record. The batch's maximum timestamp is kept only for {@link #forEach}.
      */
     public void onBatch(
             long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp) {
@@ -160,39 +133,19 @@ public final class ProducerTable {
         entry.linkBefore(ring);
     }
 
-    /**
-     * The first offset of the batch that the last {@link Check#DUPLICATE} repeats.
-     *
-     * @return the offset, -1 if no duplicate was met yet
-     */
     public long duplicateBaseOffset() {
         return duplicateBaseOffset;
     }
 
-    /**
-     * The exclusive end of the batch that the last {@link Check#DUPLICATE} repeats.
-     *
-     * @return the offset, -1 if no duplicate was met yet
-     */
     public long duplicateNextOffset() {
         return duplicateNextOffset;
     }
 
-    /**
-     * The number of producers remembered.
-     *
-     * @return from 0 to {@value #PRODUCERS_MAX}
-     */
     public int size() {
         return entries.size();
     }
 
-    /**
-     * Tells of all batches that are remembered: by producer, the one whose last batch is oldest first, and in their
-     * order. A table that is fed with them is as this one.
-     *
-     * @param visitor is told
-     */
+    /** Visits the retained batches, least recently active producer first. Replaying them reproduces the table. */
     public void forEach(Visitor visitor) {
         for (Entry entry = ring.next; entry != ring; entry = entry.next) {
             for (int age = entry.count - 1; age >= 0; age--) {
@@ -208,7 +161,7 @@ public final class ProducerTable {
         }
     }
 
-    /** Forgets who was idle for too long; called once an hour. */
+    /** Expires idle producers. Call once an hour. */
     public void onHour() {
         hour++;
         while (ring.next != ring && hour - ring.next.hour > IDLE_HOURS_MAX) {
@@ -216,7 +169,6 @@ public final class ProducerTable {
         }
     }
 
-    /** Forgets everything, before the table is fed again from the log. */
     public void clear() {
         entries.clear();
         ring.next = ring;
@@ -242,7 +194,7 @@ public final class ProducerTable {
         return (sequence + count) & SEQUENCE_MASK;
     }
 
-    /** One producer: a ring of its last batches, linked to the others from the oldest last batch to the newest. */
+    /** A producer's last batches in a ring buffer, and its node in the LRU list. */
     private static final class Entry {
         private final int[] baseSequences = new int[BATCHES_KEPT];
         private final int[] recordCounts = new int[BATCHES_KEPT];
@@ -254,7 +206,7 @@ public final class ProducerTable {
         private int hour;
         private int head;
         private int count;
-        private boolean forgotSome;
+        private boolean hasEvicted;
         private @Nullable Entry previous;
         private Entry next = this;
 
@@ -265,7 +217,7 @@ public final class ProducerTable {
         private void restart(short newEpoch) {
             epoch = newEpoch;
             count = 0;
-            forgotSome = false;
+            hasEvicted = false;
         }
 
         private void add(int baseSequence, long baseOffset, long nextOffset, long timestamp) {
@@ -275,7 +227,7 @@ public final class ProducerTable {
             baseOffsets[head] = baseOffset;
             nextOffsets[head] = nextOffset;
             timestamps[head] = timestamp;
-            forgotSome |= count == BATCHES_KEPT;
+            hasEvicted |= count == BATCHES_KEPT;
             count = Math.min(count + 1, BATCHES_KEPT);
         }
 

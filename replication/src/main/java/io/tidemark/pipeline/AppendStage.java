@@ -23,24 +23,20 @@ import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 
 /**
- * First stage: the only writer of the logs and of the producer tables. Appends as leader and as follower, truncates,
- * starts epochs, and decides the role that a state record gives to this broker; the later stages learn it from the
- * event.
+ * The first stage, and the only writer of logs and producer tables. Appends, truncates, starts epochs, and derives this
+ * broker's role from each partition state. Later stages read the role from the event.
  *
- * <p>A leader's append is refused unless this process leads in the asked epoch, the {@link LeaseRule} allows it, and,
- * for acks ALL, the stored ISR has its minimum. All of it is known from the events that passed before.
+ * <p>A produce request is rejected unless this process leads in the requested epoch, the {@link LeaseRule} allows it
+ * and, for acks ALL, the stored ISR meets min ISR.
  */
 final class AppendStage {
-    /** Acks that wait for nothing. */
     static final int ACKS_NONE = 0;
-    /** Acks that wait for the leader's log. */
     static final int ACKS_LEADER = 1;
-    /** Acks that wait for the high watermark. */
     static final int ACKS_ALL = -1;
 
     private static final int ANY_EPOCH = -1;
 
-    /** The logs of the partitions: those that this thread owns. */
+    /** The logs that this thread owns. */
     private final Set<Log> logs = new HashSet<>();
 
     private final PartitionMap<LanePartition> partitions;
@@ -51,15 +47,6 @@ final class AppendStage {
     private final RecordBatch batch = new RecordBatch();
     private final Consumer<LanePartition> forget = this::forgetRole;
 
-    /**
-     * Creates a stage of a lane without partitions.
-     *
-     * @param partitions of the lane; this stage adds to them
-     * @param served the same, as those see them who serve them
-     * @param lease asked for each produce request
-     * @param counters to count in
-     * @param faults is told of logs that are used and that failed
-     */
     AppendStage(
             PartitionMap<LanePartition> partitions,
             PartitionMap<ServedPartition> served,
@@ -73,11 +60,6 @@ final class AppendStage {
         this.faults = faults;
     }
 
-    /**
-     * Handles an event.
-     *
-     * @param event not handled by any stage yet
-     */
     void onEvent(ReplicationEvent event) {
         switch (event.type) {
             case PRODUCE -> onProduce(event);
@@ -89,37 +71,37 @@ final class AppendStage {
             case PARTITION_FAILED -> onPartitionFailed(event);
             case FLUSHED -> onFlushed(event);
             case LOG_WORK -> onLogWork(event);
-            case LOG_DAMAGED -> onLogCorrupt(event);
+            case LOG_CORRUPT -> onLogCorrupt(event);
             case RELEASE -> onRelease(event);
             case FENCE -> partitions.forEach(forget);
             default -> {
-                // Nothing else touches a log or a role.
+                // Other events affect neither logs nor roles.
             }
         }
     }
 
-    /** An idle log gives up its active segment, so that old records are deleted and files are closed. */
+    /** Rolls or releases an idle log's active segment, so that retention can proceed and files can be closed. */
     private void onLogWork(ReplicationEvent event) {
         Log log = event.log;
         if (log == null || !logs.contains(log)) {
-            // It was released, and may be closed by another thread at this moment.
+            // The log was released, and another thread may be closing it.
             return;
         }
         try {
             log.doOwnerWork();
         } catch (StorageException | IllegalStateException e) {
-            // A log that failed says so again to the next append or fetch, which fences the partition; one that was
-            // closed has no owner any more.
+            // A failed log throws again on the next append or fetch, which fences the partition. A closed log needs no
+            // action.
             event.text = e.getMessage();
         }
     }
 
     private void onLogCorrupt(ReplicationEvent event) {
         if (event.cause instanceof CorruptLogException corruption) {
-            // Only one lane has it; none if it was released meanwhile.
+            // At most one lane owns the log.
             partitions.forEach(partition -> {
                 if (partition.log.equals(event.log)) {
-                    faults.onDamage(partition.served, corruption);
+                    faults.onCorruption(partition.served, corruption);
                 }
             });
         }
@@ -129,7 +111,7 @@ final class AppendStage {
         LanePartition partition = event.partition;
         Throwable failure = event.cause;
         if (partition == null || partitions.get(partition.id) != partition) {
-            // It was released, or opened anew, while its log was forced.
+            // The partition was released or reopened during the fsync.
             event.partition = null;
         } else if (failure != null) {
             faults.fail(partition, failure);
@@ -146,7 +128,7 @@ final class AppendStage {
         event.partition = partition;
         if (partition != null) {
             logs.remove(partition.log);
-            // Who still holds it, as a reply that is on its way, gets nothing more into the log.
+            // Blocks appends through remaining references, such as a fetch reply in flight.
             partition.failed = true;
             forgetRole(partition);
         }
@@ -171,13 +153,13 @@ final class AppendStage {
             if (batch.sizeInBytes() != event.length) {
                 event.fail(
                         ErrorCode.INVALID_REQUEST,
-                        "a produce request carries exactly one batch: batchBytes=" + batch.sizeInBytes()
+                        "a produce request must contain exactly one batch: batchBytes=" + batch.sizeInBytes()
                                 + ", payloadBytes=" + event.length);
                 return;
             }
             if (batch.isControl()) {
                 batch.ensureValid();
-                event.fail(ErrorCode.INVALID_REQUEST, "clients append no control batches");
+                event.fail(ErrorCode.INVALID_REQUEST, "clients cannot append control batches");
                 return;
             }
             append(event, partition, buffer);
@@ -223,8 +205,8 @@ final class AppendStage {
         long timestamp = batch.maxTimestamp();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
         if (check != ProducerTable.Check.APPEND) {
-            // The log checks what it takes. What it does not get may be damaged as well, and then its producer and
-            // sequence say nothing: a damaged batch must not pass for one that is stored already.
+            // The log validates only what it appends. Validate here so that a batch with a corrupt producer id or
+            // sequence is not mistaken for a duplicate.
             batch.ensureValid();
         }
         switch (check) {
@@ -233,7 +215,7 @@ final class AppendStage {
                 event.baseOffset = partition.log.append(buffer, event.index, event.length, leaderEpoch(partition));
                 event.nextOffset = partition.log.logEndOffset();
                 event.appended = true;
-                leaveSnapshot(partition, event.baseOffset);
+                snapshotIfDue(partition, event.baseOffset);
                 producers.onBatch(
                         producerId, producerEpoch, baseSequence, event.baseOffset, event.nextOffset, timestamp);
                 LaneCounters.add(counters.batchesAppended(), 1);
@@ -265,7 +247,7 @@ final class AppendStage {
         try {
             partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
             event.appended = true;
-            learn(partition, buffer, event.index, event.length);
+            trackProducers(partition, buffer, event.index, event.length);
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
         } catch (DiskFullException e) {
@@ -276,24 +258,25 @@ final class AppendStage {
         if (!event.appended && !partition.failed && partition.log.logEndOffset() > before) {
             // The batches before the bad one were appended.
             event.appended = true;
-            partition.log.forEachBatch(before, partition.log.logEndOffset(), appended -> learn(partition, appended));
+            partition.log.forEachBatch(
+                    before, partition.log.logEndOffset(), appended -> trackProducers(partition, appended));
         }
     }
 
-    private void learn(LanePartition partition, DirectBuffer buffer, int index, int length) {
+    private void trackProducers(LanePartition partition, DirectBuffer buffer, int index, int length) {
         int at = index;
         int end = index + length;
         while (at < end) {
             batch.wrap(buffer, at, end - at);
-            learn(partition, batch);
+            trackProducers(partition, batch);
             at += batch.sizeInBytes();
             LaneCounters.add(counters.batchesAppended(), 1);
             LaneCounters.add(counters.recordsAppended(), batch.recordCount());
         }
     }
 
-    private static void learn(LanePartition partition, RecordBatch appended) {
-        leaveSnapshot(partition, appended.baseOffset());
+    private static void trackProducers(LanePartition partition, RecordBatch appended) {
+        snapshotIfDue(partition, appended.baseOffset());
         partition
                 .handle
                 .producers()
@@ -306,23 +289,23 @@ final class AppendStage {
                         appended.maxTimestamp());
     }
 
-    /** Before a batch is learned that begins a segment, the table holds what the log did before that segment. */
-    private static void leaveSnapshot(LanePartition partition, long baseOffset) {
+    /** Call before tracking a batch, so that a segment's snapshot covers exactly the preceding segments. */
+    private static void snapshotIfDue(LanePartition partition, long baseOffset) {
         if (partition.log.producers().isWantedAt(baseOffset)) {
-            leaveSnapshotOf(partition, baseOffset);
+            snapshotProducers(partition, baseOffset);
         }
     }
 
-    private static void leaveSnapshotOf(LanePartition partition, long offset) {
+    private static void snapshotProducers(LanePartition partition, long offset) {
         ProducerTable producers = partition.handle.producers();
         partition.log.producers().scheduleSnapshot(offset, into -> producers.forEach(into::onBatch));
     }
 
-    /** Leaves the producer tables to the next start; the logs are closed after this, and nothing more is appended. */
+    /** Snapshots the producer tables for the next start. Nothing is appended afterwards. */
     void onClose() {
         partitions.forEach(partition -> {
             if (!partition.failed) {
-                leaveSnapshotOf(partition, partition.log.logEndOffset());
+                snapshotProducers(partition, partition.log.logEndOffset());
             }
         });
     }
@@ -366,8 +349,7 @@ final class AppendStage {
         long logEndOffset = partition.log.logEndOffset();
         boolean empty = new LogEpochs(partition.log).lastBatchEpoch() == EpochHistory.NO_EPOCH;
         if (event.logStartOffset < 0 || (logEndOffset >= event.logStartOffset && !empty)) {
-            // Only a log that is empty, or ends before the leader's starts, is given up without a comparison of
-            // epochs.
+            // Discard a log without comparing epochs only if it is empty or ends before the leader's log start.
             event.fail(ErrorCode.OFFSET_OUT_OF_RANGE, null);
             return;
         }
@@ -408,7 +390,7 @@ final class AppendStage {
         event.state = assignment.state();
         if (partition != null) {
             partition.self = assignment.self();
-            enter(event, partition, assignment.state());
+            applyState(event, partition, assignment.state());
         }
     }
 
@@ -417,11 +399,11 @@ final class AppendStage {
         event.partition = partition;
         PartitionState state = event.state;
         if (partition != null && state != null && partition.appendState != null) {
-            enter(event, partition, state);
+            applyState(event, partition, state);
         }
     }
 
-    private void enter(ReplicationEvent event, LanePartition partition, PartitionState state) {
+    private void applyState(ReplicationEvent event, LanePartition partition, PartitionState state) {
         PartitionState known = partition.appendState;
         if (partition.failed || (known != null && !state.isNewerThan(known))) {
             return;

@@ -10,9 +10,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Third stage: owns the produce requests that wait for the high watermark and answers them in offset order; sends all
- * other replies that are not parked. The lease is asked once per batch of completions; while it is not valid nothing
- * is acknowledged, and what waits is looked at again after a short while.
+ * The third stage. Holds produce requests until the high watermark passes them, acknowledges them in offset order, and
+ * sends the other replies that are not parked. The lease is checked once per batch; acknowledgements that it does not
+ * allow are retried after a short delay.
  */
 final class CompletionStage {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
@@ -29,12 +29,6 @@ final class CompletionStage {
     private long deadlineNs = NO_DEADLINE;
     private long leaseRetryNs = NO_DEADLINE;
 
-    /**
-     * Creates a stage with nothing pending.
-     *
-     * @param connections accepted connections by id
-     * @param context lease, counters and limits
-     */
     CompletionStage(Long2ObjectHashMap<InboundConnection> connections, LaneContext context) {
         this.connections = connections;
         this.lease = context.lease();
@@ -42,11 +36,6 @@ final class CompletionStage {
         this.pendingMax = context.config().limits().pendingMax();
     }
 
-    /**
-     * Handles an event after the stages before.
-     *
-     * @param event to complete
-     */
     void onEvent(ReplicationEvent event) {
         switch (event.type) {
             case PRODUCE -> onProduce(event);
@@ -65,46 +54,32 @@ final class CompletionStage {
             case FENCE -> failAll(ErrorCode.COORDINATION_LOST);
             case RELEASE -> onRelease(event);
             default -> {
-                // Answered by the stages before, or not at all.
+                // Handled by an earlier stage, or needs no reply.
             }
         }
     }
 
-    /**
-     * Whether one more produce request with acks ALL may wait.
-     *
-     * @return false at the limit
-     */
+    /** Returns whether another acks ALL request can be queued. */
     boolean hasRoom() {
         return pendingCount < pendingMax;
     }
 
-    /**
-     * Number of produce requests that wait.
-     *
-     * @return 0 or more
-     */
     int pendingCount() {
         return pendingCount;
     }
 
-    /**
-     * Answers what the high watermarks passed.
-     *
-     * @param advanced partitions whose high watermark moved; those stay in it that may not be answered now
-     * @param nowNs time of this batch
-     */
+    /** Acknowledges committed requests. Partitions that the lease blocks remain in {@code advanced}. */
     void onBatchEnd(List<LanePartition> advanced, long nowNs) {
         if (advanced.isEmpty()) {
             return;
         }
-        // The roles of a lane are of one life; where one is not, its partition is looked at by itself.
-        long life = advanced.get(0).self.incarnation();
-        boolean isLeased = pendingCount == 0 || lease.isValid().test(life);
+        // Roles normally share one incarnation. Any other partition is checked individually.
+        long incarnation = advanced.get(0).self.incarnation();
+        boolean isLeased = pendingCount == 0 || lease.isValid().test(incarnation);
         int kept = 0;
         for (int i = 0; i < advanced.size(); i++) {
             LanePartition partition = advanced.get(i);
-            if ((isLeased && partition.self.incarnation() == life) || isAllowed(partition)) {
+            if ((isLeased && partition.self.incarnation() == incarnation) || isAllowed(partition)) {
                 partition.advancedQueued = false;
                 complete(partition);
             } else {
@@ -115,13 +90,7 @@ final class CompletionStage {
         leaseRetryNs = kept == 0 ? NO_DEADLINE : nowNs + LEASE_RETRY_NS;
     }
 
-    /**
-     * Fails requests whose time is over, and looks at the lease again if it was not valid.
-     *
-     * @param advanced partitions whose high watermark moved
-     * @param nowNs the time
-     * @return number of things done
-     */
+    /** Expires requests, retries those blocked by the lease, and returns the work count. */
     int onTime(List<LanePartition> advanced, long nowNs) {
         int work = 0;
         if (nowNs >= leaseRetryNs) {
@@ -135,20 +104,11 @@ final class CompletionStage {
         return work;
     }
 
-    /**
-     * When {@link #onTime} has something to do next.
-     *
-     * @return the time, or an earlier one; {@link Long#MAX_VALUE} if nothing waits
-     */
+    /** Returns a time no later than the next work for {@link #onTime}, or {@link Long#MAX_VALUE}. */
     long deadlineNs() {
         return Math.min(deadlineNs, leaseRetryNs);
     }
 
-    /**
-     * Fails everything that waits.
-     *
-     * @param code of the replies
-     */
     void failAll(ErrorCode code) {
         for (int i = 0; i < withPending.size(); i++) {
             LanePartition partition = withPending.get(i);
@@ -159,14 +119,8 @@ final class CompletionStage {
         deadlineNs = NO_DEADLINE;
     }
 
-    /**
-     * Answers an event's request with an error, if it is a request of this stage and was not answered.
-     *
-     * @param event to refuse
-     * @param code of the error
-     * @param message for the client, null for the code's own text
-     */
-    void refuse(ReplicationEvent event, ErrorCode code, @Nullable String message) {
+    /** Fails a produce or offsets request that has no reply yet. A null message selects the code's default. */
+    void reject(ReplicationEvent event, ErrorCode code, @Nullable String message) {
         InboundConnection source = event.source;
         if (source == null || event.replied) {
             return;
@@ -185,7 +139,7 @@ final class CompletionStage {
             return;
         }
         if (event.code != ErrorCode.NONE) {
-            refuse(event, event.code, event.message);
+            reject(event, event.code, event.message);
             return;
         }
         event.replied = true;
@@ -207,13 +161,13 @@ final class CompletionStage {
         }
     }
 
-    /** The batch is committed already and nothing before it waits; the lease was checked when it was appended. */
+    /** Returns whether the batch is committed and no earlier one is pending. The append stage checked the lease. */
     private static boolean isAcknowledged(ReplicationEvent event, LanePartition partition) {
         return event.nextOffset <= partition.highWatermark
                 && (partition.pending.size() == 0 || partition.pending.firstNextOffset() > event.nextOffset);
     }
 
-    /** Nothing waits in a partition without a record: it was fenced. */
+    /** A partition without a state was fenced and has no pending requests. */
     private boolean isAllowed(LanePartition partition) {
         PartitionState state = partition.state;
         return state == null || lease.allows(AppendStage.ACKS_ALL, state);
@@ -256,17 +210,17 @@ final class CompletionStage {
         for (int i = 0; i < withPending.size(); i++) {
             LanePartition partition = withPending.get(i);
             PendingReplies pending = partition.pending;
-            for (int place = 0; place < pending.size(); ) {
-                if (nowNs >= pending.deadlineNs(place)) {
-                    InboundConnection source = pending.source(place);
-                    long correlationId = pending.correlationId(place);
-                    pending.remove(place);
+            for (int index = 0; index < pending.size(); ) {
+                if (nowNs >= pending.deadlineNs(index)) {
+                    InboundConnection source = pending.source(index);
+                    long correlationId = pending.correlationId(index);
+                    pending.remove(index);
                     pendingCount--;
                     source.onUnparked();
                     replyProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT, -1, -1, null);
                 } else {
-                    deadlineNs = Math.min(deadlineNs, pending.deadlineNs(place));
-                    place++;
+                    deadlineNs = Math.min(deadlineNs, pending.deadlineNs(index));
+                    index++;
                 }
             }
             if (pending.size() == 0) {
@@ -278,7 +232,7 @@ final class CompletionStage {
         withPending.subList(kept, withPending.size()).clear();
     }
 
-    /** The last stage that may use the log: from here on it is its opener's. */
+    /** This is the last stage that uses the log, so ownership is released here. */
     private void onRelease(ReplicationEvent event) {
         LanePartition partition = event.partition;
         if (partition != null) {

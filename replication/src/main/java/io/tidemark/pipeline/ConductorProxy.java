@@ -4,53 +4,28 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.Map;
 
-/**
- * What other agents ask of the conductor. Any thread; never blocks: each call leaves a command behind and returns. What
- * must be answered is answered through the caller's own proxy.
- */
+/** Sends commands to the conductor. Thread-safe and non-blocking; results arrive through {@link LaneProxy}. */
 public interface ConductorProxy {
     /**
-     * Asks for a conditional write of a partition's state by its leader. Answered by
-     * {@link io.tidemark.pipeline.LaneProxy#isrResult}.
+     * Requests a conditional write of a leader's partition state. Completed by {@link LaneProxy#isrResult}.
      *
-     * @param id of the partition
-     * @param proposed state to write; its partition epoch is one above that of the state it was made from
      * @param shrinkReasons by broker id, why each follower is removed, such as "has lagged for 10 s"
      */
     void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons);
 
     /**
-     * Hands over a request that the lane does not answer itself. Answered by
-     * {@link io.tidemark.pipeline.LaneProxy#reply}.
+     * Forwards a request that the lane does not handle. Completed by {@link LaneProxy#reply}.
      *
-     * @param lane that forwards it
-     * @param connectionId of the connection that it came on, in that lane
-     * @param templateId kind of the message
-     * @param header SBE message header and message, owned by the conductor from now on
+     * @param header the SBE header and message; ownership passes to the conductor
      */
     void forward(int lane, long connectionId, int templateId, byte[] header);
 
-    /**
-     * Tells that a connection between this broker and another, for fetches or for the controller's messages, was closed
-     * by the other side or by the network, so that the other's process may be dead and its port is worth a probe.
-     *
-     * @param broker at the other end
-     * @param incarnation of it, as its Hello or HelloReply said
-     */
+    /** Reports a lost fetch or controller connection, so that the conductor can probe the peer. */
     void connectionLost(int broker, long incarnation);
 
-    /**
-     * Tells that a partition's replica on this broker works no more until its log was recovered.
-     *
-     * @param id of the partition
-     * @param cause of the failure
-     */
+    /** Reports that a local replica is offline until its log is recovered. */
     void partitionFailed(PartitionId id, Throwable cause);
 
-    /**
-     * Tells that the lane fenced itself: it answers every request with an error and does nothing else any more.
-     *
-     * @param cause of the failure
-     */
+    /** Reports that the lane has fenced itself and now rejects every request. */
     void laneFailed(Throwable cause);
 }

@@ -2,7 +2,6 @@ package io.tidemark.pipeline;
 
 /** Kinds of {@link ReplicationEvent}. */
 enum EventType {
-    /** No event. */
     NONE,
     /** A client's produce request. */
     PRODUCE,
@@ -10,38 +9,38 @@ enum EventType {
     FETCH,
     /** A client's read. */
     CONSUME,
-    /** A client's question for offsets. */
+    /** A client's offsets request. */
     OFFSETS,
     /** Batches that a leader sent to this follower. */
     REPLICA_DATA,
-    /** A leader's answer that this follower's log diverges. */
+    /** A leader's reply that this follower's log has diverged. */
     REPLICA_DIVERGED,
-    /** A leader's answer that its log starts above this follower's end. */
+    /** A leader's reply that its log starts above this follower's log end. */
     REPLICA_RESTART,
     /** A leader's high watermark without data. */
-    REPLICA_NEWS,
+    REPLICA_OFFSETS,
     /** A log failed: its partition is fenced. */
     PARTITION_FAILED,
-    /** A state record, from the conductor. */
+    /** A partition state, from the conductor. */
     APPLY_STATE,
-    /** What became of a proposed ISR, from the conductor. */
+    /** The outcome of an ISR proposal, from the conductor. */
     ISR_RESULT,
     /** The registered brokers, from the conductor. */
     BROKERS,
-    /** Proof that a process is dead, from the conductor. */
+    /** A process is confirmed dead. */
     PEER_DEAD,
     /** This broker's registration, from the conductor. */
     REGISTERED,
     /** The session was lost, from the conductor. */
     FENCE,
-    /** A log was forced, or could not be, from the sync agent. */
+    /** An fsync completed or failed, from the sync agent. */
     FLUSHED,
-    /** A log wants its owner to roll or to let go of its active segment, from maintenance. */
+    /** A log's active segment must be rolled or released, from maintenance. */
     LOG_WORK,
-    /** Stored bytes of a log are damaged, from maintenance. */
-    LOG_DAMAGED,
-    /** This broker is no replica of a partition any more, from the conductor. */
+    /** A log is corrupt, from maintenance. */
+    LOG_CORRUPT,
+    /** This broker is no longer a replica of a partition, from the conductor. */
     RELEASE,
-    /** The conductor's answer to a forwarded request. */
+    /** The conductor's reply to a forwarded request. */
     REPLY
 }

@@ -10,11 +10,10 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that the lane accepted: who is at its other end, how much it waits for, and whether it is read. Owned
- * by the lane.
+ * An accepted connection, with the peer's identity and flow control. Owned by the lane.
  *
- * <p>It is read while the other end takes what is sent, and fewer requests than the limit are unanswered; reading
- * starts again when half of them are answered.
+ * <p>Reading pauses when the connection is not writable or its pending requests reach the limit. It resumes once the
+ * connection is writable and they have fallen to half the limit.
  */
 final class InboundConnection implements ConnectionHandler, Requester {
     private final Lane lane;
@@ -30,13 +29,6 @@ final class InboundConnection implements ConnectionHandler, Requester {
     private boolean flushQueued;
     private boolean closed;
 
-    /**
-     * Creates the lane's side of a connection that was not greeted yet.
-     *
-     * @param lane that owns it
-     * @param connection of the transport
-     * @param pendingMax unanswered requests at which it is not read
-     */
     InboundConnection(Lane lane, Connection connection, int pendingMax, boolean local) {
         this.lane = lane;
         this.connection = connection;
@@ -49,102 +41,53 @@ final class InboundConnection implements ConnectionHandler, Requester {
         return connection;
     }
 
-    /**
-     * Role said in the Hello.
-     *
-     * @return null before it
-     */
+    /** Returns null before the handshake. */
     @Nullable
     Role role() {
         return role;
     }
 
-    /**
-     * Broker at the other end.
-     *
-     * @return its id, -1 for clients
-     */
+    /** Returns the peer's broker id, or -1 for a client. */
     int broker() {
         return broker;
     }
 
-    /**
-     * Incarnation of that broker.
-     *
-     * @return -1 for clients
-     */
+    /** Returns the peer's incarnation, or -1 for a client. */
     long incarnation() {
         return incarnation;
     }
 
-    /**
-     * Session of a follower.
-     *
-     * @return null for all others
-     */
+    /** Returns null unless the peer is a follower. */
     @Nullable
     FetchSession session() {
         return session;
     }
 
-    /**
-     * Takes what the Hello said.
-     *
-     * @param newRole of the other end
-     * @param newBroker its id
-     * @param newIncarnation its incarnation
-     * @param newSession of a follower, null for all others
-     */
-    void greet(Role newRole, int newBroker, long newIncarnation, @Nullable FetchSession newSession) {
+    void onHandshake(Role newRole, int newBroker, long newIncarnation, @Nullable FetchSession newSession) {
         role = newRole;
         broker = newBroker;
         incarnation = newIncarnation;
         session = newSession;
     }
 
-    /**
-     * Whether nothing can be sent any more.
-     *
-     * @return true after the close
-     */
     boolean isClosed() {
         return closed;
     }
 
-    /**
-     * Whether even what was read before reading stopped is too much.
-     *
-     * @return true at twice the limit
-     */
+    /** Returns whether requests read before the pause have reached twice the limit. */
     boolean isOverfull() {
         return pending >= 2 * pendingMax;
     }
 
-    /**
-     * Number of unanswered requests.
-     *
-     * @return 0 or more
-     */
     int pending() {
         return pending;
     }
 
-    /**
-     * Whether the connection is read.
-     *
-     * @return false at the limit and while the other end takes nothing
-     */
     boolean isReading() {
         return reading;
     }
 
-    /**
-     * Sends a frame without payload, to be flushed at the end of the batch.
-     *
-     * @param header holds the message
-     * @param index where it starts
-     * @param length of the message
-     */
+    /** Queues a frame without payload, to be flushed at the end of the batch. */
     void send(DirectBuffer header, int index, int length) {
         if (!closed) {
             connection.send(header, index, length);
@@ -176,7 +119,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
         }
     }
 
-    /** End of the batch of events: hands over what was sent, and stops reading if the other end does not take it. */
+    /** Flushes, and pauses reading if the peer is not consuming replies. */
     void flush() {
         flushQueued = false;
         if (!closed) {
@@ -187,7 +130,6 @@ final class InboundConnection implements ConnectionHandler, Requester {
         }
     }
 
-    /** Hands over what was sent, then closes. */
     void closeAfterReply() {
         if (!closed) {
             connection.flush();

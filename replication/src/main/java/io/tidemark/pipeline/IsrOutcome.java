@@ -1,9 +1,8 @@
 package io.tidemark.pipeline;
 
-/** What became of a leader's conditional write of its partition's state. */
+/** The outcome of a leader's conditional write of its partition state. */
 public enum IsrOutcome {
-    /** The proposed state was written. */
     COMMITTED,
-    /** Somebody else had written before; the record that was found comes with the answer, if it could be read. */
+    /** The write's conditions did not hold. The result includes the current state if it could be read. */
     CONFLICT
 }

@@ -27,24 +27,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The wired data path: the three stages, what they share, and the guard around them. Owned by the lane's thread.
+ * The data path: connects the three stages and contains their failures. Owned by the lane's thread.
  *
- * <p>Every event passes the stages in order, through one of two rings: {@link LaneRing} from other threads and
- * {@link SocketRing} from this one. All stages finish a batch of one ring before either ring is polled again, so each
- * stage sees a role change at the same position in the order of events.
+ * <p>Every event passes the stages in order, through one of two rings: {@link LaneRing} from other threads and {@link
+ * SocketRing} from this one. All stages finish a batch of one ring before either ring is polled again, so each stage
+ * sees a role change at the same position in the order of events.
  *
- * <p><b>Failures.</b> A log that fails is fenced alone. An error of mapped memory fences each log that was used in
- * the current batch of work. Any other exception out of a stage closes the lane's fence for good: everything pending
- * and everything that comes later is answered with INTERNAL, and the conductor is told.
+ * <p><b>Failures.</b> A log failure fences only its partition. A mapped-memory fault fences every log used in the
+ * current batch of work. Any other exception fences the lane permanently: pending and later requests fail with
+ * INTERNAL, and the conductor is notified.
  */
 final class Lane implements ReplicaSink {
     private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
-    /** Rounds of fencing failed logs and ending the batch that this causes; each round fences at least one. */
+    /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
 
-    /** Longest wait without a timer; only so that no sum with the clock overflows. */
+    /** Bounds a wait so that deadline arithmetic cannot overflow. */
     private static final long PARK_MAX_NS = 3_600_000_000_000L;
-    /** Time between two looks for producers that are idle for too long. */
+    /** The interval between checks for idle producers. */
     private static final long HOUR_NS = PARK_MAX_NS;
 
     private enum Stage {
@@ -80,14 +80,6 @@ final class Lane implements ReplicaSink {
     private long nowNs;
     private long nextHourNs;
 
-    /**
-     * Wires a lane that does not listen yet.
-     *
-     * @param context what the lane is made with
-     * @param ring to poll
-     * @param transport the lane's network, opened by this thread
-     * @param sync forces logs
-     */
     Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync) {
         this.context = context;
         this.ring = ring;
@@ -103,14 +95,10 @@ final class Lane implements ReplicaSink {
         nextHourNs = nowNs() + HOUR_NS;
     }
 
-    /**
-     * Begins to accept connections: lane 0 from the network, the others from lane 0.
-     *
-     * @return the address bound to; its port is 0 for all lanes but the first
-     */
+    /** Starts accepting connections. Only lane 0 binds a socket; the others return port 0. */
     InetSocketAddress listen() {
         LaneConfig config = context.config();
-        context.doors().open(config.lane(), new ConnectionHandoff.Door(transport, this::accept));
+        context.handoff().open(config.lane(), new ConnectionHandoff.Endpoint(transport, this::accept));
         return config.lane() == 0
                 ? transport.listen(config.host(), config.port(), this::accept)
                 : InetSocketAddress.createUnresolved(config.host(), 0);
@@ -124,11 +112,7 @@ final class Lane implements ReplicaSink {
         return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax(), local);
     }
 
-    /**
-     * One duty cycle: sockets, ring, timers.
-     *
-     * @return number of things done
-     */
+    /** Runs one duty cycle (sockets, ring, timers) and returns the work count. */
     int work() {
         ring.moved();
         timeIsStale = true;
@@ -140,16 +124,11 @@ final class Lane implements ReplicaSink {
         return work;
     }
 
-    /**
-     * The partitions whose logs this lane has, in no particular order.
-     *
-     * @return the lane's own map; the lane's thread only
-     */
     PartitionMap<LanePartition> partitions() {
         return partitions;
     }
 
-    /** Waits for the network, at most until the next timer; what comes is handled as in {@link #work}. */
+    /** Waits for network activity or the next timer, and handles what arrives. */
     void park() {
         LaneWaker waker = ring.waker();
         waker.beginSleep();
@@ -179,11 +158,7 @@ final class Lane implements ReplicaSink {
         }
     }
 
-    /**
-     * Handles a limited number of ring events.
-     *
-     * @return 0 if there was none
-     */
+    /** Handles a bounded number of ring events and returns their count. */
     int pollRing() {
         ringHandled = 0;
         try {
@@ -308,7 +283,7 @@ final class Lane implements ReplicaSink {
     private void stage(Stage stage, ReplicationEvent event) {
         if (fenceCause != null) {
             if (stage == Stage.COMPLETION) {
-                refuse(event);
+                reject(event);
             }
             return;
         }
@@ -322,20 +297,20 @@ final class Lane implements ReplicaSink {
             onMemoryError(e);
             event.fail(ErrorCode.STORAGE_ERROR, null);
             if (stage == Stage.COMPLETION) {
-                refuse(event);
+                reject(event);
             }
         } catch (Throwable e) {
             event.fail(ErrorCode.INTERNAL, null);
             fence(e);
             if (stage == Stage.COMPLETION) {
-                refuse(event);
+                reject(event);
             }
         }
     }
 
     private void runProgress(ReplicationEvent event) {
         if (event.type == EventType.CONSUME && event.code != ErrorCode.NONE) {
-            refuse(event);
+            reject(event);
             return;
         }
         if (event.type == EventType.REGISTERED && event.replica != null && event.text != null) {
@@ -346,18 +321,18 @@ final class Lane implements ReplicaSink {
         progress.onEvent(event, nowNs());
     }
 
-    /** Answers a request that no stage answered. */
-    private void refuse(ReplicationEvent event) {
+    /** Fails a request that no stage has replied to. */
+    private void reject(ReplicationEvent event) {
         InboundConnection source = event.source;
         if (source == null || event.replied) {
             return;
         }
         ErrorCode code = event.code == ErrorCode.NONE ? ErrorCode.INTERNAL : event.code;
         switch (event.type) {
-            case PRODUCE, OFFSETS -> completion.refuse(event, code, event.message);
+            case PRODUCE, OFFSETS -> completion.reject(event, code, event.message);
             case CONSUME -> {
                 event.replied = true;
-                consumes.refuse(source, event.correlationId, code);
+                consumes.reject(source, event.correlationId, code);
             }
             default -> source.closeAfterReply();
         }
@@ -380,10 +355,11 @@ final class Lane implements ReplicaSink {
             }
             while (faults.hasFailed()) {
                 ReplicationEvent faultEvent = socketRing.nextSlot();
-                faults.pollInto(faultEvent);
-                LOG.error(
-                        "a partition's log failed and is fenced on this broker: {}",
-                        faultEvent.cause,
+                LanePartition failed = faults.pollInto(faultEvent);
+                LOG.warn(
+                        "Taking the replica of {} on broker {} offline: its log failed",
+                        failed.log.partition(),
+                        context.config().brokerId(),
                         faultEvent.cause);
                 runSocketEvent();
                 faultEvent.clear();
@@ -395,39 +371,21 @@ final class Lane implements ReplicaSink {
         toFlush.clear();
     }
 
-    /**
-     * Has a connection flushed at the end of the batch.
-     *
-     * @param connection that something was sent on
-     */
+    /** Schedules a flush at the end of the batch. */
     void flushLater(InboundConnection connection) {
         toFlush.add(connection);
     }
 
-    /**
-     * Whether one more produce request with acks ALL may wait.
-     *
-     * @return false at the limit
-     */
     boolean hasRoomForPending() {
         return completion.hasRoom();
     }
 
-    /**
-     * Why the lane failed, once and for all.
-     *
-     * @return the cause, null while it works
-     */
+    /** Returns why the lane failed, or null if it has not. */
     @Nullable
     Throwable fenceCause() {
         return fenceCause;
     }
 
-    /**
-     * Takes an accepted connection, or closes it at the limit.
-     *
-     * @param connection that opened
-     */
     void onAccepted(InboundConnection connection, boolean local) {
         // Remote clients must not be able to lock out the host.
         if (!local && connections.size() >= context.config().limits().connectionsMax()) {
@@ -437,12 +395,7 @@ final class Lane implements ReplicaSink {
         connections.put(connection.connection().id(), connection);
     }
 
-    /**
-     * Handles a frame of an accepted connection.
-     *
-     * @param connection that it came on
-     * @param frame valid during this call
-     */
+    /** The frame is valid only during the call. */
     void onFrame(InboundConnection connection, Frame frame) {
         if (connection.isClosed()) {
             return;
@@ -469,11 +422,6 @@ final class Lane implements ReplicaSink {
         }
     }
 
-    /**
-     * Forgets an accepted connection.
-     *
-     * @param connection that is closed
-     */
     void onInboundClosed(InboundConnection connection) {
         connections.remove(connection.connection().id());
         consumes.onClosed(connection);
@@ -520,8 +468,8 @@ final class Lane implements ReplicaSink {
     }
 
     @Override
-    public void onNews(FollowedPartition partition, long highWatermark, long logStartOffset) {
-        ReplicationEvent event = replicaSlot(EventType.REPLICA_NEWS, partition);
+    public void onOffsetUpdate(FollowedPartition partition, long highWatermark, long logStartOffset) {
+        ReplicationEvent event = replicaSlot(EventType.REPLICA_OFFSETS, partition);
         event.highWatermark = highWatermark;
         event.logStartOffset = logStartOffset;
         runReplica(event);
@@ -539,19 +487,18 @@ final class Lane implements ReplicaSink {
         boolean ok = event.code == ErrorCode.NONE && fenceCause == null;
         LanePartition partition = event.partition;
         if (partition != null && event.code == ErrorCode.CORRUPT_BATCH) {
-            noteCorruption(partition, event.message);
+            logCorruptReply(partition, event.message);
         }
         event.clear();
         return ok;
     }
 
-    /** A partition asks again ten times a second, which must not fill the host's disk: each doubling is told. */
-    private static void noteCorruption(LanePartition partition, @Nullable String message) {
+    /** Logs only when the count doubles, because the fetch is retried ten times a second. */
+    private static void logCorruptReply(LanePartition partition, @Nullable String message) {
         if (Integer.bitCount(++partition.corruptReplies) == 1) {
-            LOG.error(
-                    "a leader sent a batch that cannot be appended: partition={}, times={}, {}; it is asked for"
-                            + " again after a pause",
-                    partition.id,
+            LOG.warn(
+                    "Retrying the fetch of {}: the leader sent an invalid batch: times={}, {}",
+                    partition.log.partition(),
                     partition.corruptReplies,
                     message);
         }
@@ -566,7 +513,11 @@ final class Lane implements ReplicaSink {
 
     @Override
     public void onRejected(int broker, String text) {
-        LOG.warn("a leader refuses this broker's connection: leader={}, {}", broker, text);
+        LOG.warn(
+                "Leader {} rejected the fetch connection of broker {}: {}",
+                broker,
+                context.config().brokerId(),
+                text);
     }
 
     @Override
@@ -586,13 +537,16 @@ final class Lane implements ReplicaSink {
         }
     }
 
-    /** Closes the fence, for good. */
     private void fence(Throwable cause) {
         if (fenceCause != null) {
             return;
         }
         fenceCause = cause;
-        LOG.error("the lane failed and answers every request with an error from now on; restart the broker", cause);
+        LOG.error(
+                "Lane {} of broker {} failed and now rejects all requests; restart the broker",
+                context.config().lane(),
+                context.config().brokerId(),
+                cause);
         failEverything(ErrorCode.INTERNAL);
         context.conductor().laneFailed(cause);
     }
@@ -605,18 +559,22 @@ final class Lane implements ReplicaSink {
         guard(fetcher::onFence);
     }
 
-    /** State may be half-changed when the fence closes; what fails now must not keep the rest from being answered. */
-    private static void guard(Runnable step) {
+    /** State may be inconsistent after a failure, so one failing step must not prevent the others. */
+    private void guard(Runnable step) {
         try {
             step.run();
         } catch (RuntimeException | Error e) {
-            LOG.warn("a step of fencing the lane failed", e);
+            LOG.warn(
+                    "Cleanup failed while stopping lane {} of broker {}",
+                    context.config().lane(),
+                    context.config().brokerId(),
+                    e);
         }
     }
 
-    /** Answers what is pending with BROKER_CLOSING and closes the network. */
+    /** Fails pending requests with BROKER_CLOSING and closes the transport. */
     void close() {
-        context.doors().close(context.config().lane());
+        context.handoff().close(context.config().lane());
         if (fenceCause == null) {
             guard(append::onClose);
         }

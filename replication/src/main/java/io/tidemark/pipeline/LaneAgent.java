@@ -8,11 +8,8 @@ import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lane as an agent: one duty cycle runs its sockets, then the ring's three stages in order, then what is due.
- * Never blocks; its runner's {@link LaneIdle} waits in the network. May be run by its own thread, by the host or
- * step by step.
- *
- * <p>To close it: {@link LaneProxy#stop}, then close its runner.
+ * Runs a lane as a non-blocking agent, on its own thread, a host thread or step by step. Its runner waits in {@link
+ * LaneIdle}. To close it, call {@link LaneProxy#stop} and then close the runner.
  */
 public final class LaneAgent implements Agent {
     private final LaneContext context;
@@ -24,11 +21,7 @@ public final class LaneAgent implements Agent {
     private final AtomicBoolean closed = new AtomicBoolean();
     private @Nullable Lane lane;
 
-    /**
-     * Creates a lane that has no network yet; the proxy takes events at once.
-     *
-     * @param context what it is made with
-     */
+    /** The proxy accepts events immediately; the transport opens in {@link #onStart}. */
     public LaneAgent(LaneContext context) {
         this.context = context;
         this.ring = new LaneRing(context.config().limits().ringSize(), waker);
@@ -38,30 +31,20 @@ public final class LaneAgent implements Agent {
     }
 
     /**
-     * Forces the lane's logs where their topics demand it. It may wait for the disk, so that it needs a thread of its
-     * own; without one nothing of such topics is ever acknowledged.
-     *
-     * @return always the same agent
+     * Returns the agent that fsyncs this lane's logs. It blocks on the disk and needs its own thread. Unless it runs,
+     * FSYNCED topics commit nothing.
      */
     public SyncAgent sync() {
         return sync;
     }
 
-    /**
-     * Entrance for other threads.
-     *
-     * @return always the same proxy
-     */
     public LaneProxy proxy() {
         return proxy;
     }
 
     /**
-     * The address that the lane listens at. All lanes of a broker are reached at that of lane 0; the others listen
-     * nowhere, and their port is 0.
-     *
-     * @return completed when the agent was started; exceptionally with a
-     *     {@link io.tidemark.transport.TransportException} if the address cannot be had
+     * Returns the bound address, available once the agent has started. Lanes other than 0 report port 0. Fails with a
+     * {@link io.tidemark.transport.TransportException} if binding fails.
      */
     public CompletableFuture<InetSocketAddress> address() {
         return address;
@@ -93,17 +76,12 @@ public final class LaneAgent implements Agent {
         return current == null ? 0 : current.work();
     }
 
-    /**
-     * What the agent drives, for tests that look at it between two steps. The lane's thread.
-     *
-     * @return the lane, null before the start and after the close
-     */
+    /** For inspection between steps, on the lane's thread. Null unless the agent is running. */
     @Nullable
     Lane lane() {
         return lane;
     }
 
-    /** Waits until there is something to do. The lane's thread; called by {@link LaneIdle}. */
     void park() {
         Lane current = lane;
         if (current != null) {

@@ -6,17 +6,10 @@ import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * What a lane is made with.
+ * The configuration and services shared by a lane's stages. All are called on the lane's thread.
  *
- * @param config settings
- * @param transports opens the lane's network, on the lane's thread
  * @param clock monotonic; read once per duty cycle
- * @param conductor for what the lane does not decide itself
- * @param image the cluster as this broker knows it, for metadata; called on the lane's thread
- * @param lease says what may be acknowledged; asked on the lane's thread for each produce request and each batch of
- *     completions
- * @param counters that the lane writes
- * @param doors by which the lanes of the broker hand connections to each other
+ * @param image supplies the data for metadata replies
  */
 public record LaneContext(
         LaneConfig config,
@@ -26,4 +19,4 @@ public record LaneContext(
         Supplier<ClusterImage> image,
         LeaseRule lease,
         LaneCounters counters,
-        ConnectionHandoff doors) {}
+        ConnectionHandoff handoff) {}

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a lane has done since it started. Written by the lane only, with release stores; read by any thread. */
+/** A lane's cumulative counters. Written only by the lane, with release stores; readable from any thread. */
 public final class LaneCounters {
     private final AtomicLong isrShrinks = new AtomicLong();
     private final AtomicLong isrGrows = new AtomicLong();
@@ -19,14 +19,6 @@ public final class LaneCounters {
     private final AtomicLong partitionsFailed = new AtomicLong();
     private final AtomicLong backPressure = new AtomicLong();
 
-    /** Creates counters that stand at 0. */
-    public LaneCounters() {}
-
-    /**
-     * All counters by name.
-     *
-     * @return a copy, sorted by name
-     */
     public Map<String, Long> snapshot() {
         Map<String, Long> values = new TreeMap<>();
         values.put("isr.shrinks", isrShrinks.get());
@@ -43,59 +35,30 @@ public final class LaneCounters {
         return values;
     }
 
-    /**
-     * What all lanes of a broker have counted together.
-     *
-     * @param lanes the counters of each
-     * @return sums by name, sorted by name
-     */
     public static Map<String, Long> sum(Collection<LaneCounters> lanes) {
         Map<String, Long> sums = new TreeMap<>();
         lanes.forEach(lane -> lane.snapshot().forEach((name, value) -> sums.merge(name, value, Long::sum)));
         return sums;
     }
 
-    /**
-     * ISR records entered with fewer members.
-     *
-     * @return the counter
-     */
     AtomicLong isrShrinks() {
         return isrShrinks;
     }
 
-    /**
-     * ISR records entered with more members.
-     *
-     * @return the counter
-     */
     AtomicLong isrGrows() {
         return isrGrows;
     }
 
-    /**
-     * Truncations of logs.
-     *
-     * @return the counter
-     */
     AtomicLong logTruncations() {
         return logTruncations;
     }
 
-    /**
-     * Epochs begun as leader.
-     *
-     * @return the counter
-     */
+    /** Epochs begun as leader. */
     AtomicLong leaderEpochs() {
         return leaderEpochs;
     }
 
-    /**
-     * Records appended, as leader or follower.
-     *
-     * @return the counter
-     */
+    /** Records appended, as leader or follower. */
     AtomicLong recordsAppended() {
         return recordsAppended;
     }
@@ -105,57 +68,30 @@ public final class LaneCounters {
         return recordsAppendedLocal;
     }
 
-    /**
-     * Batches appended, as leader or follower.
-     *
-     * @return the counter
-     */
+    /** Batches appended, as leader or follower. */
     AtomicLong batchesAppended() {
         return batchesAppended;
     }
 
-    /**
-     * Replies to followers.
-     *
-     * @return the counter
-     */
     AtomicLong fetchReplies() {
         return fetchReplies;
     }
 
-    /**
-     * Produce requests acknowledged.
-     *
-     * @return the counter
-     */
     AtomicLong acksSent() {
         return acksSent;
     }
 
-    /**
-     * Partitions fenced because of their log.
-     *
-     * @return the counter
-     */
+    /** Partitions fenced because of their log. */
     AtomicLong partitionsFailed() {
         return partitionsFailed;
     }
 
-    /**
-     * Requests refused because a limit was reached.
-     *
-     * @return the counter
-     */
+    /** Requests rejected because a limit was reached. */
     AtomicLong backPressure() {
         return backPressure;
     }
 
-    /**
-     * Adds to a counter of which the caller is the only writer.
-     *
-     * @param counter to add to
-     * @param count to add
-     */
+    /** The caller must be the counter's only writer. */
     static void add(AtomicLong counter, long count) {
         counter.lazySet(counter.getPlain() + count);
     }

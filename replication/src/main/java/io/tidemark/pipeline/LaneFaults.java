@@ -6,14 +6,10 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Which logs were used in this batch of work, and which failed and are to be fenced after the current event. Owned
- * by the lane.
- */
+/** Tracks the logs used in this batch of work, and the failed logs that await fencing. Owned by the lane. */
 final class LaneFaults implements PartitionFaults {
     private static final Logger LOG = LoggerFactory.getLogger(LaneFaults.class);
 
@@ -21,16 +17,13 @@ final class LaneFaults implements PartitionFaults {
     private final ArrayList<LanePartition> failed = new ArrayList<>();
     private final ArrayList<Throwable> causes = new ArrayList<>();
 
-    /** Creates a record of no faults. */
-    LaneFaults() {}
-
     @Override
     public void onFault(ServedPartition partition, Throwable cause) {
         fail((LanePartition) partition.owner(), cause);
     }
 
     @Override
-    public boolean onDamage(ServedPartition served, CorruptLogException cause) {
+    public boolean onCorruption(ServedPartition served, CorruptLogException cause) {
         LanePartition partition = (LanePartition) served.owner();
         PartitionState state = partition.state;
         if (partition.role != PartitionRole.LEADER
@@ -38,12 +31,12 @@ final class LaneFaults implements PartitionFaults {
             fail(partition, cause);
             return true;
         }
-        // Whoever reads it may ask again often, which must not fill the host's disk: each doubling is told.
+        // Log only when the count doubles, because readers may retry rapidly.
         if (Integer.bitCount(++partition.corruptReads) == 1) {
             LOG.error(
-                    "the only replica in sync of partition {} has damaged bytes, and goes on, since nobody can take"
-                            + " over: times={}; bring another replica back, or restore the log",
-                    partition.id,
+                    "The log of {} is corrupt but stays online as the only in-sync replica: times={}; "
+                            + "bring another replica back, or restore the log",
+                    partition.log.partition(),
                     partition.corruptReads,
                     cause);
         }
@@ -55,11 +48,7 @@ final class LaneFaults implements PartitionFaults {
         touch((LanePartition) partition.owner());
     }
 
-    /**
-     * Notes that a log's memory is about to be used.
-     *
-     * @param partition whose log it is
-     */
+    /** Records that a log's mapped memory is about to be accessed. */
     void touch(LanePartition partition) {
         if (!partition.touched) {
             partition.touched = true;
@@ -67,12 +56,6 @@ final class LaneFaults implements PartitionFaults {
         }
     }
 
-    /**
-     * Notes that a log failed.
-     *
-     * @param partition whose log it is
-     * @param cause of the failure
-     */
     void fail(LanePartition partition, Throwable cause) {
         if (!partition.failed && !failed.contains(partition)) {
             failed.add(partition);
@@ -80,12 +63,7 @@ final class LaneFaults implements PartitionFaults {
         }
     }
 
-    /**
-     * Notes an error of mapped memory: in compiled code it may come late, so that each log used in this batch is
-     * suspect.
-     *
-     * @param cause as thrown
-     */
+    /** Fails every log used in this batch, because compiled code may report a mapped-memory fault late. */
     void failTouched(InternalError cause) {
         for (int i = 0; i < touched.size(); i++) {
             touched.get(i).log.suspect(cause);
@@ -93,11 +71,6 @@ final class LaneFaults implements PartitionFaults {
         }
     }
 
-    /**
-     * Whether a log was used in this batch of work.
-     *
-     * @return true if one was
-     */
     boolean hasTouched() {
         return !touched.isEmpty();
     }
@@ -107,7 +80,7 @@ final class LaneFaults implements PartitionFaults {
         if (partition.truncationRejectedIn != partition.leaderEpoch()) {
             partition.truncationRejectedIn = partition.leaderEpoch();
             LOG.error(
-                    "replica keeps its log and stops replicating, because its leader lacks committed records and no"
+                    "Replica keeps its log and stops replicating, because its leader lacks committed records and no"
                             + " loss is declared: partition={}, leaderEpoch={}, divergesAt={}, highWatermark={}; the"
                             + " coordination store or the leader's data directory has gone back in time; {}",
                     partition.log.partition(),
@@ -118,7 +91,6 @@ final class LaneFaults implements PartitionFaults {
         }
     }
 
-    /** Ends the batch of work. */
     void forgetTouched() {
         for (int i = 0; i < touched.size(); i++) {
             touched.get(i).touched = false;
@@ -126,28 +98,18 @@ final class LaneFaults implements PartitionFaults {
         touched.clear();
     }
 
-    /**
-     * Whether a failed log has not been fenced yet.
-     *
-     * @return true if one waits
-     */
     boolean hasFailed() {
         return !failed.isEmpty();
     }
 
-    /**
-     * Takes the oldest failed partition into an event that fences it.
-     *
-     * @param event to fill
-     */
-    void pollInto(ReplicationEvent event) {
+    /** Fills the event that fences the oldest failed partition, and returns that partition. */
+    LanePartition pollInto(ReplicationEvent event) {
         event.type = EventType.PARTITION_FAILED;
         event.partition = failed.remove(0);
-        @Nullable Throwable cause = causes.remove(0);
-        event.cause = cause;
+        event.cause = causes.remove(0);
+        return event.partition;
     }
 
-    /** Forgets what failed, because everything is fenced. */
     void clear() {
         failed.clear();
         causes.clear();

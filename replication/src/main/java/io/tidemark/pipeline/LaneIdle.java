@@ -2,18 +2,10 @@ package io.tidemark.pipeline;
 
 import org.agrona.concurrent.IdleStrategy;
 
-/**
- * Lets a lane that had nothing to do wait for its network, for a wake-up or for its next timer, whichever comes
- * first; it never spins. For the runner of one {@link LaneAgent}; the lane's thread.
- */
+/** Parks an idle lane until network activity, a wake-up or its next timer. Never spins. */
 public final class LaneIdle implements IdleStrategy {
     private final LaneAgent lane;
 
-    /**
-     * Creates the strategy of a lane.
-     *
-     * @param lane that the runner runs
-     */
     public LaneIdle(LaneAgent lane) {
         this.lane = lane;
     }
@@ -32,7 +24,7 @@ public final class LaneIdle implements IdleStrategy {
 
     @Override
     public void reset() {
-        // There is no state: each wait is measured by the lane's timers alone.
+        // Stateless: the lane's timers determine each wait.
     }
 
     @Override

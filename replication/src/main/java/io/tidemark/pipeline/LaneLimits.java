@@ -1,15 +1,13 @@
 package io.tidemark.pipeline;
 
 /**
- * What may wait in a lane at once. At a limit the lane stops reading the connection that feeds it; what was read
- * already and does not fit even then is answered with BACK_PRESSURE.
+ * Bounds on the work queued in a lane. At a limit the lane stops reading from the connection; requests that were
+ * already read and do not fit are rejected with BACK_PRESSURE.
  *
- * @param ringSize events from other threads, a power of two
- * @param ringBatchMax events of the ring that are handled before sockets are looked at again
- * @param pendingPerConnectionMax unanswered requests of one connection above which it is not read
- * @param pendingMax unanswered produce requests of the lane
- * @param parkedConsumesMax parked reads of the lane
- * @param connectionsMax accepted connections
+ * @param ringSize slots for events from other threads, a power of two
+ * @param ringBatchMax ring events handled between socket polls
+ * @param pendingPerConnectionMax pending requests at which a connection is paused
+ * @param pendingMax pending produce requests in the lane
  */
 public record LaneLimits(
         int ringSize,
@@ -18,34 +16,18 @@ public record LaneLimits(
         int pendingMax,
         int parkedConsumesMax,
         int connectionsMax) {
-    /** Default size of the ring. */
     public static final int RING_SIZE = 1024;
 
-    /** Default number of ring events between two looks at the sockets. */
     public static final int RING_BATCH_MAX = 256;
 
-    /** Default number of unanswered requests of one connection. */
     public static final int PENDING_PER_CONNECTION_MAX = 8 * 1024;
 
-    /** Default number of unanswered produce requests of a lane. */
     public static final int PENDING_MAX = 64 * 1024;
 
-    /** Default number of parked reads of a lane. */
     public static final int PARKED_CONSUMES_MAX = 64 * 1024;
 
-    /** Default number of accepted connections of a lane. */
     public static final int CONNECTIONS_MAX = 4 * 1024;
 
-    /**
-     * Checks the values.
-     *
-     * @param ringSize events from other threads
-     * @param ringBatchMax events of the ring that are handled before sockets are looked at again
-     * @param pendingPerConnectionMax unanswered requests of one connection above which it is not read
-     * @param pendingMax unanswered produce requests of the lane
-     * @param parkedConsumesMax parked reads of the lane
-     * @param connectionsMax accepted connections
-     */
     public LaneLimits {
         if (Integer.bitCount(ringSize) != 1
                 || ringBatchMax <= 0
@@ -56,15 +38,10 @@ public record LaneLimits(
             throw new IllegalArgumentException("bad lane limits: ringSize=" + ringSize + ", ringBatchMax="
                     + ringBatchMax + ", pendingPerConnectionMax=" + pendingPerConnectionMax + ", pendingMax="
                     + pendingMax + ", parkedConsumesMax=" + parkedConsumesMax + ", connectionsMax=" + connectionsMax
-                    + "; all are above 0, and ringSize is a power of two");
+                    + "; all must be positive, and ringSize a power of two");
         }
     }
 
-    /**
-     * The default limits.
-     *
-     * @return limits made of this class's constants
-     */
     public static LaneLimits defaults() {
         return new LaneLimits(
                 RING_SIZE,

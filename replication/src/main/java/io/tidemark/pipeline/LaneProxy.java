@@ -13,31 +13,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entrance to a lane for other threads: each call leaves one event in the lane's ring and wakes the lane if it
- * sleeps. Any thread; never blocks. A call returns false if the ring is full or the lane is closed: nothing was
- * done, and the caller keeps what it wanted to say and tries again later. Events of one thread are handled in its
- * order.
+ * Sends events to a lane through its ring, and wakes the lane. Thread-safe and non-blocking. Events from one thread are
+ * handled in order.
+ *
+ * <p>A method returns false, with no effect, if the ring is full or the lane is closed. The caller retries later.
  */
 public final class LaneProxy implements LocalLane {
     private final LaneRing ring;
 
-    /**
-     * Creates the proxy of a lane.
-     *
-     * @param ring of the lane
-     */
     LaneProxy(LaneRing ring) {
         this.ring = ring;
     }
 
     /**
-     * The broker was registered. From now on Hellos are answered with this identity and connections to leaders are
-     * made with it; before, and after {@link #fence}, they are refused. To be called before the first
-     * {@link #applyState} of this incarnation.
-     *
-     * @param self this broker in its new incarnation
-     * @param clusterId of the cluster
-     * @return false if the ring is full or the lane is closed
+     * Sets the identity used in handshakes and enables connections between brokers. Must precede the incarnation's
+     * first {@link #applyState}.
      */
     public boolean registered(Replica self, String clusterId) {
         long sequence = claim();
@@ -52,13 +42,7 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Applies a partition's state record. One that is not newer than the record applied before is passed over, so
-     * that records may come more than once and in any order.
-     *
-     * @param assignment with the record
-     * @return false if the ring is full or the lane is closed
-     */
+    /** Applies a partition state unless it is stale, so states may be repeated or reordered. */
     public boolean applyState(PartitionAssignment assignment) {
         long sequence = claim();
         if (sequence < 0) {
@@ -72,15 +56,9 @@ public final class LaneProxy implements LocalLane {
     }
 
     /**
-     * Answers {@link io.tidemark.pipeline.ConductorProxy#proposeIsr}. Only for outcomes that are certain.
+     * Completes {@link ConductorProxy#proposeIsr} with a definite outcome.
      *
-     * @param id of the partition
-     * @param proposed state that was asked for
-     * @param outcome of the write
-     * @param stored record that is stored now: the proposed one, or after a conflict the one that was read; null if
-     *     it
-     *     could not be read and will follow by {@link #applyState}
-     * @return false if the ring is full or the lane is closed
+     * @param stored the current state; null if it could not be read and will follow through {@link #applyState}
      */
     public boolean isrResult(
             PartitionId id, PartitionState proposed, IsrOutcome outcome, @Nullable PartitionState stored) {
@@ -98,13 +76,7 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Tells the registered brokers: where leaders are reached, who may join an ISR, and by their incarnations, which
-     * earlier processes are dead.
-     *
-     * @param live all registered brokers, immutable
-     * @return false if the ring is full or the lane is closed
-     */
+    /** Replaces the registered brokers. The list must be immutable. */
     public boolean brokers(List<BrokerRegistration> live) {
         long sequence = claim();
         if (sequence < 0) {
@@ -117,13 +89,7 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Tells that a process is proven to be dead, by a refused connection or by a newer incarnation.
-     *
-     * @param broker id of the broker
-     * @param incarnation of the dead process; all earlier ones are dead too
-     * @return false if the ring is full or the lane is closed
-     */
+    /** Reports that a broker's incarnations up to the given one are confirmed dead. */
     public boolean peerDead(int broker, long incarnation) {
         long sequence = claim();
         if (sequence < 0) {
@@ -136,12 +102,7 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Lets the lane do what maintenance wants the owner of a log to do.
-     *
-     * @param log with work for its owner
-     * @return false if the ring is full or the lane is closed; the next append does it, or maintenance asks again
-     */
+    /** Runs a log's owner-only maintenance. If this returns false, the next append or maintenance pass covers it. */
     public boolean logWork(Log log) {
         long sequence = claim();
         if (sequence < 0) {
@@ -154,33 +115,21 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Tells that stored bytes of a log are damaged.
-     *
-     * @param log with the damage
-     * @param corruption what is damaged
-     * @return false if the ring is full or the lane is closed; it will be found again
-     */
+    /** Reports a corrupt log. If this returns false, a later check finds the corruption again. */
     public boolean logCorrupt(Log log, CorruptLogException corruption) {
         long sequence = claim();
         if (sequence < 0) {
             return false;
         }
         ReplicationEvent event = ring.get(sequence);
-        event.type = EventType.LOG_DAMAGED;
+        event.type = EventType.LOG_CORRUPT;
         event.log = log;
         event.cause = corruption;
         ring.publish(sequence);
         return true;
     }
 
-    /**
-     * Tells that a log was forced, or could not be.
-     *
-     * @param partition whose log it is
-     * @param failure why it could not be forced, null if it was
-     * @return false if the ring is full or the lane is closed
-     */
+    /** Completes an fsync; {@code failure} is null on success. */
     boolean flushed(LanePartition partition, @Nullable Throwable failure) {
         long sequence = claim();
         if (sequence < 0) {
@@ -195,12 +144,9 @@ public final class LaneProxy implements LocalLane {
     }
 
     /**
-     * Takes a partition from the lane: what is pending or parked fails with UNKNOWN_TOPIC or NOT_LEADER, and the lane
-     * gives its log up. Events that were left before are handled before.
+     * Removes a partition and releases its log. Its pending requests fail with UNKNOWN_TOPIC or NOT_LEADER.
      *
-     * @param id of the partition; one that the lane does not have is released at once
-     * @param released run by the lane's thread when it uses the log no more
-     * @return false if the ring is full or the lane is closed
+     * @param released runs on the lane's thread afterwards, even if the lane did not have the partition
      */
     public boolean release(PartitionId id, Runnable released) {
         long sequence = claim();
@@ -216,11 +162,9 @@ public final class LaneProxy implements LocalLane {
     }
 
     /**
-     * Sends the answer to a forwarded request. Dropped if the connection is closed by now.
+     * Sends the reply to a forwarded request, unless the connection has closed.
      *
-     * @param connectionId as it was forwarded
-     * @param header SBE message header and message, owned by the lane from now on
-     * @return false if the ring is full or the lane is closed
+     * @param header the SBE header and message; ownership passes to the lane
      */
     public boolean reply(long connectionId, byte[] header) {
         long sequence = claim();
@@ -236,11 +180,8 @@ public final class LaneProxy implements LocalLane {
     }
 
     /**
-     * The session is lost: every partition loses its role, pending requests fail with COORDINATION_LOST, followers
-     * and leaders are disconnected. {@link #registered} and {@link #applyState} give roles again.
-     *
-     * @param reason for the replies
-     * @return false if the ring is full or the lane is closed
+     * Handles session loss: clears all roles, fails pending requests with COORDINATION_LOST and closes fetch
+     * connections. {@link #registered} and {@link #applyState} restore the roles.
      */
     public boolean fence(String reason) {
         long sequence = claim();
@@ -254,11 +195,7 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * Has a lane that waits for work move once, so that it can be told from one that stands still.
-     *
-     * @return false if the ring is full or the lane is closed
-     */
+    /** Triggers a duty cycle, to distinguish an idle lane from a stalled one. */
     public boolean ping() {
         long sequence = claim();
         if (sequence < 0) {
@@ -268,18 +205,14 @@ public final class LaneProxy implements LocalLane {
         return true;
     }
 
-    /**
-     * How often the lane has moved.
-     *
-     * @return a number that grows with each duty cycle, also of a lane without work
-     */
+    /** Returns a counter that increases with every duty cycle. */
     public long moves() {
         return ring.moves();
     }
 
     /**
-     * Makes the lane wake up and not park any more, so that its runner can be closed at once. Events that were left
-     * in the ring are dropped when the agent is closed, and later calls return false.
+     * Wakes the lane and stops it from parking, so that its runner can close promptly. Later events are rejected, and
+     * those still queued are dropped when the agent closes.
      */
     public void stop() {
         ring.stop();

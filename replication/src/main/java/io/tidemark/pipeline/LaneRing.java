@@ -12,43 +12,22 @@ final class LaneRing {
     private final AtomicLong moves = new AtomicLong();
     private volatile boolean stopped;
 
-    /**
-     * Creates an empty ring.
-     *
-     * @param size number of slots, a power of two
-     * @param waker called after each publish
-     */
     LaneRing(int size, LaneWaker waker) {
         this.waker = waker;
         ring = RingBuffer.createMultiProducer(ReplicationEvent::new, size, waker);
         stages = new StagedRing(ring);
     }
 
-    /**
-     * Claims a slot; the ring must be told by {@link #publish} in any case.
-     *
-     * @return sequence of the slot
-     * @throws InsufficientCapacityException if the ring is full
-     */
+    /** Claims a slot, which the caller owns and must always {@link #publish}. */
     long tryNext() throws InsufficientCapacityException {
         return ring.tryNext();
     }
 
-    /**
-     * The event in a slot.
-     *
-     * @param sequence as claimed
-     * @return the event, owned by the claimer until it is published
-     */
     ReplicationEvent get(long sequence) {
         return ring.get(sequence);
     }
 
-    /**
-     * Publishes a slot; the ring then calls the waker.
-     *
-     * @param sequence as claimed
-     */
+    /** Publishes a slot and wakes the lane. */
     void publish(long sequence) {
         ring.publish(sequence);
     }
@@ -62,40 +41,25 @@ final class LaneRing {
         return ring.hasAvailableCapacity(ring.getBufferSize() / 2 + 1);
     }
 
-    /** Shows others that the lane moves. Lane's thread, in each duty cycle. */
+    /** Counts a duty cycle. Lane's thread only. */
     void moved() {
         moves.lazySet(moves.getPlain() + 1);
     }
 
-    /**
-     * How often the lane has moved. Any thread.
-     *
-     * @return a number that stands still while the lane does
-     */
     long moves() {
         return moves.get();
     }
 
-    /** Takes no more events, and wakes the lane. Any thread. */
+    /** Rejects further events and wakes the lane. Thread-safe. */
     void stop() {
         stopped = true;
         waker.wakeUp();
     }
 
-    /**
-     * Whether events are taken no more. Any thread.
-     *
-     * @return true after {@link #stop}
-     */
     boolean isStopped() {
         return stopped;
     }
 
-    /**
-     * What wakes the lane.
-     *
-     * @return the waker
-     */
     LaneWaker waker() {
         return waker;
     }

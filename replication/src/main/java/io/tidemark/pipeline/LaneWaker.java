@@ -10,39 +10,32 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes the lane out of its wait for the network when something was published into its ring. The ring calls
- * {@link #signalAllWhenBlocking} after each publish, so that no producer can forget it.
+ * Wakes a lane that is waiting for the network. The ring calls {@link #signalAllWhenBlocking} after every publish.
  *
- * <p>The two sides: a producer publishes, then looks at the flag; the lane raises the flag, then looks at the ring. A
- * publish is a release store, which a later load may overtake, so each side needs a full fence between its two steps.
- * Without the producer's fence both may see the old value, and the event waits until the lane wakes for another
- * reason; {@code LaneWakeUpTest} shows it.
+ * <p>A producer publishes and then reads the flag; the lane sets the flag and then polls the ring. A publish is a
+ * release store, which a later load may overtake, so both sides need a full fence between their two steps. Without it
+ * the wake-up can be lost, as {@code LaneWakeUpTest} shows.
+ *
+ * <p>Any thread may signal or wake; the other methods belong to the lane's thread.
  */
 final class LaneWaker implements WaitStrategy {
     private final AtomicBoolean sleeping = new AtomicBoolean();
     private volatile @Nullable Transport transport;
 
-    /**
-     * Names the transport that the lane waits in. Lane's thread.
-     *
-     * @param newTransport to wake
-     */
     void attach(Transport newTransport) {
         transport = newTransport;
     }
 
-    /** No events wake anybody any more. Lane's thread. */
     void detach() {
         transport = null;
     }
 
-    /** The lane is about to wait: it must look at the ring once more after this call. Lane's thread. */
+    /** The lane must poll the ring again between this call and parking. */
     void beginSleep() {
         sleeping.set(true);
         VarHandle.fullFence();
     }
 
-    /** The lane does not wait any more. Lane's thread. */
     void endSleep() {
         sleeping.set(false);
     }
@@ -55,7 +48,6 @@ final class LaneWaker implements WaitStrategy {
         }
     }
 
-    /** Wakes the lane whether it sleeps or not. Any thread. */
     void wakeUp() {
         Transport current = transport;
         if (current != null) {
@@ -66,6 +58,6 @@ final class LaneWaker implements WaitStrategy {
     @Override
     public long waitFor(long sequence, Sequence cursor, Sequence dependentSequence, SequenceBarrier barrier)
             throws AlertException {
-        throw new UnsupportedOperationException("nobody waits at a lane's ring; stages poll it");
+        throw new UnsupportedOperationException("a lane's ring must be polled, not waited on");
     }
 }

@@ -4,42 +4,30 @@ import io.tidemark.partition.PartitionState;
 import java.util.function.LongPredicate;
 
 /**
- * What a leader may acknowledge, by its session with the coordination service. While the session is certainly valid, no
- * other process can lead its partitions. After that others may, so that nothing is acknowledged that rests on this
- * broker alone. What every other member of the ISR has too is safe in any case, since a member that has seen a later
- * epoch helps no earlier one to commit: a broker may be told to go on with that much.
+ * Decides what a leader may acknowledge, based on its coordination session. While the lease is valid, no other process
+ * can lead its partitions. After that, nothing that depends on this broker alone is acknowledged. Acks ALL can safely
+ * continue if there are other ISR members, because one that has seen a later epoch stops acknowledging the earlier one.
+ * Thread-safe.
  *
- * <p>Any thread; cheap.
- *
- * @param isValid whether the session of a life of this broker, by its incarnation, is certainly valid now
- * @param continuesAcksAll whether acks ALL go on without it
+ * @param isValid tests whether the given incarnation's session is certainly still valid
+ * @param continuesAcksAll whether acks ALL continues without a valid lease
  */
 public record LeaseRule(LongPredicate isValid, boolean continuesAcksAll) {
-    /** Fewest members of an ISR that commits without a session: one other at least must still be in the epoch. */
+    /** Committing without a lease needs at least one follower that is still in this epoch. */
     private static final int MEMBERS_MIN = 2;
 
-    /**
-     * Whether a request may be appended and acknowledged.
-     *
-     * @param acks that it asks for
-     * @param state the stored record of the partition
-     * @return false for everything that may rest on this broker alone while its session is not valid
-     */
     boolean allows(int acks, PartitionState state) {
         return isValid.test(state.leader().incarnation())
-                || (continuesAcksAll && acks == AppendStage.ACKS_ALL && isCarriedByOthers(state));
+                || (continuesAcksAll && acks == AppendStage.ACKS_ALL && hasEnoughFollowers(state));
     }
 
-    private static boolean isCarriedByOthers(PartitionState state) {
+    private static boolean hasEnoughFollowers(PartitionState state) {
         return state.isr().size() >= Math.max(MEMBERS_MIN, state.effectiveMinIsr());
     }
 
     /**
-     * Whether this broker goes on although others may have taken over: then it changes no ISR, and does not say where
-     * its partitions end, since a later leader may have said more already.
-     *
-     * @param incarnation of the life that gave the role
-     * @return false while the session is valid, and always for a broker that stops without it
+     * Returns whether this broker is continuing without a lease. It then neither changes ISRs nor reports end offsets,
+     * because a newer leader may have reported higher ones.
      */
     boolean isLapsed(long incarnation) {
         return continuesAcksAll && !isValid.test(incarnation);

@@ -17,20 +17,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Answers metadata requests from an image of the cluster. A partition whose record is not known yet, and all after it,
- * are left out.
- */
+/** Encodes metadata replies from a cluster image. */
 final class MetadataReplies {
     private MetadataReplies() {}
 
-    /**
-     * Encodes the reply.
-     *
-     * @param writer to encode with
-     * @param request to answer
-     * @param image of the cluster
-     */
     static void encode(MessageWriter writer, MetadataRequestDecoder request, ClusterImage image) {
         MetadataReplyEncoder reply = writer.metadataReply();
         reply.correlationId(request.correlationId())
@@ -68,9 +58,9 @@ final class MetadataReplies {
     private static void encode(
             MetadataReplyEncoder.TopicsEncoder topics, String name, @Nullable TopicState topic, ClusterImage image) {
         if (topic == null) {
-            // Who has heard of no controller yet has not read the topics, and cannot say that one is not there.
-            boolean isBlind = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
-            ErrorCode code = isBlind ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
+            // Until a controller is known the topics may not be loaded, so the topic might exist.
+            boolean isIncomplete = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
+            ErrorCode code = isIncomplete ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
             topics.code(code.code()).topicIdHigh(0).topicIdLow(0);
             topics.partitionsCount(0);
             topics.settingsCount(0);
@@ -86,7 +76,7 @@ final class MetadataReplies {
             PartitionId id = new PartitionId(topic.topicId(), number);
             VersionedState state = image.partition(id).orElse(null);
             if (state == null) {
-                // Clients are told of partitions from 0 on, without a gap; the rest follows when it is known.
+                // Clients need contiguous partitions from 0. The rest appear in a later reply.
                 break;
             }
             ids.add(id);
@@ -148,7 +138,7 @@ final class MetadataReplies {
 
     private static short code(Durability durability) {
         return switch (durability) {
-            // Until all is forced nothing more is promised.
+            // FSYNCING guarantees no more than REPLICATED.
             case REPLICATED, FSYNCING -> 0;
             case FSYNCED -> 1;
         };

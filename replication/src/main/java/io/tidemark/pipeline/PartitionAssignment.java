@@ -7,13 +7,10 @@ import io.tidemark.partition.Replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state record on its way to the lane, which takes the role that the record gives to this broker.
+ * A stored partition state for a lane to apply.
  *
- * @param topicPartition name of the folder
- * @param id of the partition
- * @param state as stored
- * @param log of the replica; null if the lane was given it before, or if this broker is no replica
- * @param self this broker in its current incarnation
+ * @param log null if the lane already has the log, or this broker is not a replica
+ * @param self this broker's current incarnation
  */
 public record PartitionAssignment(
         TopicPartition topicPartition,

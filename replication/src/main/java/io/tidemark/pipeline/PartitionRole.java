@@ -4,22 +4,14 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import org.jspecify.annotations.Nullable;
 
-/** What this broker does for a partition now. */
+/** This broker's current role for a partition. */
 public enum PartitionRole {
-    /** Nothing: fenced, failed, no replica, or the leader is not known. */
+    /** The broker is fenced or not a replica, its log has failed, or there is no leader. */
     NONE,
-    /** Appends and serves. */
     LEADER,
-    /** Fetches from the leader. */
     FOLLOWER;
 
-    /**
-     * Role that a record gives to a process. A leader entry of another incarnation of the same broker gives none.
-     *
-     * @param state the record
-     * @param self the process
-     * @return the role
-     */
+    /** Returns the process's role, which is NONE if another incarnation of the same broker is the leader. */
     public static PartitionRole of(PartitionState state, Replica self) {
         if (state.leader().equals(self)) {
             return LEADER;
@@ -29,14 +21,7 @@ public enum PartitionRole {
         return follows ? FOLLOWER : NONE;
     }
 
-    /**
-     * Whether a record makes its process begin this role, and not just go on with it.
-     *
-     * @param state the record, which gives this role
-     * @param known the record that was entered before, null if there was none
-     * @param before the role by that one
-     * @return true for another role, and for the same one in another epoch
-     */
+    /** Returns whether the role or leader epoch differs from the previously applied state, if any. */
     public boolean isBegunBy(PartitionState state, @Nullable PartitionState known, PartitionRole before) {
         return known == null || known.leaderEpoch() != state.leaderEpoch() || this != before;
     }

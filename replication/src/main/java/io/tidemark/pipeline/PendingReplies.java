@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Produce requests of one partition that wait for the high watermark, in the order of their end offsets: a ring
- * buffer of primitives that grows as needed and never shrinks. Owned by the completion stage.
+ * A partition's produce requests that wait for the high watermark, ordered by end offset. A ring buffer of primitives
+ * that grows and never shrinks. Owned by the completion stage.
  */
 final class PendingReplies {
     private static final int CAPACITY_MIN = 16;
@@ -18,34 +18,21 @@ final class PendingReplies {
     private int head;
     private int size;
 
-    /**
-     * Number of requests.
-     *
-     * @return 0 or more
-     */
     int size() {
         return size;
     }
 
-    /**
-     * Puts a request in its place. It is last, except for a repeated request whose original still waits.
-     *
-     * @param source to answer
-     * @param correlationId of the request
-     * @param baseOffset first offset of its batch
-     * @param nextOffset end of its batch
-     * @param deadlineNs when it times out
-     */
+    /** Inserts in order. Only a retry of a pending batch is inserted before the tail. */
     void add(InboundConnection source, long correlationId, long baseOffset, long nextOffset, long deadlineNs) {
         if (size == sources.length) {
             grow();
         }
-        int place = size;
-        while (place > 0 && nextOffsets[slot(place - 1)] > nextOffset) {
-            copy(slot(place - 1), slot(place));
-            place--;
+        int index = size;
+        while (index > 0 && nextOffsets[slot(index - 1)] > nextOffset) {
+            copy(slot(index - 1), slot(index));
+            index--;
         }
-        int slot = slot(place);
+        int slot = slot(index);
         sources[slot] = source;
         correlationIds[slot] = correlationId;
         baseOffsets[slot] = baseOffset;
@@ -54,91 +41,51 @@ final class PendingReplies {
         size++;
     }
 
-    /**
-     * End offset of the first request; only if there is one.
-     *
-     * @return the offset
-     */
+    /** The queue must not be empty. */
     long firstNextOffset() {
         return nextOffsets[head];
     }
 
-    /**
-     * Who waits.
-     *
-     * @param place from 0, the least end offset first
-     * @return the connection
-     */
-    InboundConnection source(int place) {
-        InboundConnection source = sources[slot(place)];
+    InboundConnection source(int index) {
+        InboundConnection source = sources[slot(index)];
         if (source == null) {
-            throw new IndexOutOfBoundsException("place=" + place + ", size=" + size);
+            throw new IndexOutOfBoundsException("index=" + index + ", size=" + size);
         }
         return source;
     }
 
-    /**
-     * Its correlation id.
-     *
-     * @param place from 0, the least end offset first
-     * @return the id
-     */
-    long correlationId(int place) {
-        return correlationIds[slot(place)];
+    long correlationId(int index) {
+        return correlationIds[slot(index)];
     }
 
-    /**
-     * First offset of its batch.
-     *
-     * @param place from 0, the least end offset first
-     * @return the offset
-     */
-    long baseOffset(int place) {
-        return baseOffsets[slot(place)];
+    long baseOffset(int index) {
+        return baseOffsets[slot(index)];
     }
 
-    /**
-     * End of its batch.
-     *
-     * @param place from 0, the least end offset first
-     * @return the offset
-     */
-    long nextOffset(int place) {
-        return nextOffsets[slot(place)];
+    long nextOffset(int index) {
+        return nextOffsets[slot(index)];
     }
 
-    /**
-     * When it times out.
-     *
-     * @param place from 0, the least end offset first
-     * @return the time
-     */
-    long deadlineNs(int place) {
-        return deadlinesNs[slot(place)];
+    long deadlineNs(int index) {
+        return deadlinesNs[slot(index)];
     }
 
-    /** Takes the first request out. */
     void removeFirst() {
         sources[head] = null;
         head = slot(1);
         size--;
     }
 
-    /**
-     * Takes a request out of the middle.
-     *
-     * @param place from 0, the least end offset first
-     */
-    void remove(int place) {
-        for (int i = place; i < size - 1; i++) {
+    void remove(int index) {
+        for (int i = index; i < size - 1; i++) {
             copy(slot(i + 1), slot(i));
         }
         sources[slot(size - 1)] = null;
         size--;
     }
 
-    private int slot(int place) {
-        return (head + place) & (sources.length - 1);
+    private int slot(int index) {
+        return (head + index) & (sources.length - 1);
     }
 
     private void copy(int from, int to) {
@@ -157,7 +104,7 @@ final class PendingReplies {
         baseOffsets = Arrays.copyOf(baseOffsets, capacity);
         nextOffsets = Arrays.copyOf(nextOffsets, capacity);
         deadlinesNs = Arrays.copyOf(deadlinesNs, capacity);
-        // The ring was full, so that the part before the head follows what stands at the end of the old arrays.
+        // The ring was full: move the wrapped entries behind the end of the old arrays.
         for (int i = 0; i < head; i++) {
             copy(i, oldCapacity + i);
             sources[i] = null;

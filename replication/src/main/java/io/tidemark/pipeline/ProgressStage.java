@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Second stage: owns roles, the decisions of leaders and followers, and with them the high watermarks. Takes fetches
- * as acknowledgements, wakes what is parked, proposes ISR changes, and publishes the gauges at the end of a batch.
+ * The second stage. Owns the leader and follower state machines and their high watermarks. Handles fetches, completes
+ * parked requests, proposes ISR changes, and publishes gauges at the end of each batch.
  */
 final class ProgressStage {
     private static final long TICK_MAX_NS = 500_000_000L;
@@ -40,16 +40,6 @@ final class ProgressStage {
     private long nextTickNs = Long.MIN_VALUE;
     private long nowNs;
 
-    /**
-     * Creates a stage of a lane without roles.
-     *
-     * @param partitions of the lane
-     * @param fetches serves followers
-     * @param consumes serves consumers
-     * @param fetcher follows leaders
-     * @param context settings, conductor and counters
-     * @param syncs has logs forced
-     */
     ProgressStage(
             PartitionMap<LanePartition> partitions,
             FetchService fetches,
@@ -66,12 +56,6 @@ final class ProgressStage {
         this.tickNs = Math.max(1, Math.min(TICK_MAX_NS, context.config().lag().maxNs() / TICKS_PER_LAG));
     }
 
-    /**
-     * Handles an event after the append stage.
-     *
-     * @param event to handle
-     * @param eventNowNs time of this batch
-     */
     void onEvent(ReplicationEvent event, long eventNowNs) {
         nowNs = eventNowNs;
         switch (event.type) {
@@ -79,7 +63,7 @@ final class ProgressStage {
             case FETCH -> onFetch(event);
             case CONSUME -> onConsume(event);
             case OFFSETS -> onOffsets(event);
-            case REPLICA_DATA, REPLICA_NEWS -> onReplicaData(event);
+            case REPLICA_DATA, REPLICA_OFFSETS -> onReplicaData(event);
             case REPLICA_DIVERGED, REPLICA_RESTART -> onReplicaTruncated(event);
             case APPLY_STATE -> onState(event);
             case ISR_RESULT -> onIsrResult(event);
@@ -94,30 +78,21 @@ final class ProgressStage {
                     fence(event.partition);
                 }
             }
-            case NONE, LOG_WORK, LOG_DAMAGED, REPLY -> {
-                // Nothing that changes progress.
+            case NONE, LOG_WORK, LOG_CORRUPT, REPLY -> {
+                // These events do not affect replication progress.
             }
         }
     }
 
-    /**
-     * Partitions whose high watermark moved since the completion stage last emptied the list.
-     *
-     * @return always the same list
-     */
+    /** Partitions whose high watermark moved since the completion stage last emptied the list. */
     List<LanePartition> advanced() {
         return advanced;
     }
 
-    /**
-     * Answers fetches and reads that were woken, and publishes gauges.
-     *
-     * @param batchNowNs time of this batch
-     */
     void onBatchEnd(long batchNowNs) {
         nowNs = batchNowNs;
         for (int i = 0; i < changed.size(); i++) {
-            forceIfDemanded(changed.get(i));
+            fsyncIfRequired(changed.get(i));
         }
         syncs.send();
         fetches.serve(nowNs);
@@ -137,12 +112,7 @@ final class ProgressStage {
         changed.clear();
     }
 
-    /**
-     * Answers what has waited long enough, and lets leaders look at lag.
-     *
-     * @param timeNowNs the time
-     * @return number of replies
-     */
+    /** Expires parked requests, checks follower lag, and returns the number of replies. */
     int onTime(long timeNowNs) {
         nowNs = timeNowNs;
         int work = fetches.onTime(nowNs) + consumes.onTime(nowNs);
@@ -158,11 +128,7 @@ final class ProgressStage {
         return work;
     }
 
-    /**
-     * When {@link #onTime} has something to do next.
-     *
-     * @return the time, {@link Long#MAX_VALUE} if nothing is due
-     */
+    /** Returns when {@link #onTime} is next due, or {@link Long#MAX_VALUE}. */
     long deadlineNs() {
         long deadlineNs = Math.min(fetches.deadlineNs(), consumes.deadlineNs());
         return leading.isEmpty() ? deadlineNs : Math.min(deadlineNs, nextTickNs);
@@ -258,7 +224,7 @@ final class ProgressStage {
         partition.state = state;
         markChanged(partition);
         if (event.roleChanged) {
-            enter(partition, event.role, state);
+            beginRole(partition, event.role, state);
             return;
         }
         PartitionLeader leader = partition.leader;
@@ -268,13 +234,13 @@ final class ProgressStage {
             LaneCounters.add(context.counters().isrShrinks(), change < 0 ? 1 : 0);
             leader.onStateCommitted(state, nowNs);
         } else if (before != null && state.isr().size() < before.isr().size()) {
-            // Whoever was dropped by mistake shows that it lives, also when nothing is appended that it would fetch.
-            fetcher.askAgain(partition.followed);
+            // Fetch even if the partition is idle, so that a follower removed by mistake can rejoin.
+            fetcher.refetch(partition.followed);
         }
     }
 
-    private void enter(LanePartition partition, PartitionRole role, PartitionState state) {
-        leave(partition);
+    private void beginRole(LanePartition partition, PartitionRole role, PartitionState state) {
+        endRole(partition);
         Log log = partition.log;
         partition.role = role;
         if (role == PartitionRole.LEADER) {
@@ -288,14 +254,14 @@ final class ProgressStage {
             partition.highWatermark = leader.highWatermark();
             partition.served.lead(leader, state.leaderEpoch());
         } else {
-            partition.served.cease(state.leaderEpoch());
+            partition.served.resign(state.leaderEpoch());
         }
         if (role == PartitionRole.FOLLOWER) {
             PartitionFollower follower = new PartitionFollower(partition.id);
             follower.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark);
             partition.follower = follower;
             partition.highWatermark = follower.highWatermark();
-            partition.followed.promise(state.durability());
+            partition.followed.setDurability(state.durability());
             fetcher.follow(partition.followed, state.leader().broker(), state.leaderEpoch(), nowNs);
         } else {
             fetcher.unfollow(partition.followed);
@@ -304,10 +270,10 @@ final class ProgressStage {
         consumes.onRoleChanged(partition.served);
     }
 
-    private void leave(LanePartition partition) {
+    private void endRole(LanePartition partition) {
         if (partition.leader != null) {
             partition.leader = null;
-            // The last one takes its place, so that losing many roles at once costs no more than their number.
+            // Swap with the last entry to remove in constant time.
             LanePartition last = leading.remove(leading.size() - 1);
             if (last != partition) {
                 leading.set(partition.leadingIndex, last);
@@ -330,12 +296,12 @@ final class ProgressStage {
     }
 
     /**
-     * Has a log forced whose topic demands it. The leader is told first what is forced, by whomever, and a
-     * follower that is held back has its log forced in any case: somebody else may have forced it since it was held.
+     * Requests an fsync if the topic requires one. Another thread may have flushed the log, so the leader first gets
+     * the current flushed offset, and a paused follower always requests an fsync, whose completion resumes it.
      */
-    private void forceIfDemanded(LanePartition partition) {
+    private void fsyncIfRequired(LanePartition partition) {
         PartitionState state = partition.state;
-        if (state == null || !state.durability().isForced() || partition.role == PartitionRole.NONE) {
+        if (state == null || !state.durability().requiresFsync() || partition.role == PartitionRole.NONE) {
             return;
         }
         long flushedOffset = partition.log.flushedOffset();
@@ -412,8 +378,8 @@ final class ProgressStage {
             return;
         }
         int epoch = partition.leaderEpoch();
-        leave(partition);
-        partition.served.cease(epoch);
+        endRole(partition);
+        partition.served.resign(epoch);
         fetcher.unfollow(partition.followed);
         fetches.onRoleChanged(partition.served, nowNs);
         consumes.onRoleChanged(partition.served);
@@ -430,9 +396,9 @@ final class ProgressStage {
     }
 
     private void fence(LanePartition partition) {
-        leave(partition);
+        endRole(partition);
         partition.state = null;
-        partition.served.cease(-1);
+        partition.served.resign(-1);
         fetcher.unfollow(partition.followed);
         fetches.onRoleChanged(partition.served, nowNs);
         consumes.onRoleChanged(partition.served);
@@ -446,7 +412,6 @@ final class ProgressStage {
         }
     }
 
-    /** What a partition's leader decides. */
     private final class Decisions implements LeaderDecisions {
         private final LanePartition partition;
 
@@ -467,7 +432,7 @@ final class ProgressStage {
         @Override
         public void highWatermarkAdvanced(long highWatermark) {
             partition.highWatermark = highWatermark;
-            fetches.onNews(partition.served);
+            fetches.onOffsetUpdate(partition.served);
             consumes.onHighWatermark(partition.served);
             markChanged(partition);
             if (!partition.advancedQueued) {

@@ -18,60 +18,55 @@ import org.jspecify.annotations.Nullable;
  * each stage then sets results for the stages after it.
  */
 final class ReplicationEvent {
-    /** Kind of the event. */
     EventType type = EventType.NONE;
     /** Partition that it concerns; found by the append stage for ring events. */
     @Nullable
     LanePartition partition;
-    /** Connection that a request came on. */
+
     @Nullable
     InboundConnection source;
 
     /** Request of an embedded client, which the lane decodes into this event before the first stage. */
     @Nullable
     LocalMessage localRequest;
-    /** Of the request. */
+
     long correlationId;
-    /** Epoch that the request names, -1 for any. */
+    /** The request's leader epoch, or -1 for any. */
     int leaderEpoch;
-    /** What a produce request waits for. */
+
     int acks;
-    /** When a produce request times out. */
     long deadlineNs;
-    /** Holds batches, during this event only. */
+    /** Holds the batches at {@link #index}; valid only during this event. */
     @Nullable
     DirectBuffer buffer;
-    /** Where the batches start. */
+
     int index;
-    /** Bytes of the batches. */
     int length;
-    /** Of the leader, in a fetch reply. */
+    /** This and the next three fields come from the leader's fetch reply. */
     long highWatermark;
-    /** Of the leader, in a fetch reply. */
+
     long logStartOffset;
-    /** Of the leader, in a fetch reply that diverges. */
     int divergingEpoch;
-    /** Of the leader, in a fetch reply that diverges. */
     long divergingEndOffset;
-    /** A fetch request, checked. */
+
     @Nullable
     FetchRequestDecoder fetchRequest;
-    /** A read, checked. */
+
     @Nullable
     ConsumeRequestDecoder consumeRequest;
-    /** A record to apply. */
+
     @Nullable
     PartitionAssignment assignment;
     /** Partition of an ISR result, or one to be released. */
     @Nullable
     PartitionId partitionId;
-    /** Record that the later stages enter. */
+    /** The state for later stages to apply. */
     @Nullable
     PartitionState state;
-    /** Record that was proposed. */
+
     @Nullable
     PartitionState proposed;
-    /** What became of the proposal. */
+
     @Nullable
     IsrOutcome outcome;
     /** All registered brokers. */
@@ -83,7 +78,7 @@ final class ReplicationEvent {
     /** Cluster id, or reason of a fence. */
     @Nullable
     String text;
-    /** Reply to send. */
+    /** An encoded reply for {@link #connectionId}. */
     byte @Nullable [] bytes;
 
     /** A log with work for its owner. */
@@ -92,33 +87,33 @@ final class ReplicationEvent {
     /** To be run when a partition was released. */
     @Nullable
     Runnable released;
-    /** Connection that the reply goes to. */
+
     long connectionId;
-    /** Why a partition failed, or why its log could not be forced. */
+    /** Why a partition or an fsync failed. */
     @Nullable
     Throwable cause;
 
-    /** Result so far. */
+    /** The result so far. The stages set this and the following fields. */
     ErrorCode code = ErrorCode.NONE;
-    /** Text for the client, null for the code's own. */
+    /** The message for the client, or null for the code's default. */
     @Nullable
     String message;
-    /** First offset of the appended batch, or the log start. */
+    /** The appended batch's first offset, or the log start for an offsets request. */
     long baseOffset;
-    /** End of the appended batch, or the end for clients. */
+    /** The appended batch's end, or the end offset for an offsets request. */
     long nextOffset;
-    /** Role that the record gives. */
+
     PartitionRole role = PartitionRole.NONE;
     /** Whether the log grew. */
     boolean appended;
-    /** Whether the request was answered or is parked. */
+    /** Whether the request has been replied to or parked. */
     boolean replied;
     /** Whether the role or its epoch changed. */
     boolean roleChanged;
-    /** Whether the record is newer than the one before. */
+    /** Whether the state is newer than the previous one. */
     boolean stateChanged;
 
-    /** Makes the event as good as new; references are given up, so that nothing is kept alive by a free slot. */
+    /** Resets the slot and drops its references. */
     void clear() {
         type = EventType.NONE;
         partition = null;
@@ -148,12 +143,7 @@ final class ReplicationEvent {
         stateChanged = false;
     }
 
-    /**
-     * Marks the event as failed, unless it is already.
-     *
-     * @param newCode of the reply
-     * @param newMessage for the reply, null for the code's own text
-     */
+    /** Sets the error unless one is already set. */
     void fail(ErrorCode newCode, @Nullable String newMessage) {
         if (code == ErrorCode.NONE) {
             code = newCode;

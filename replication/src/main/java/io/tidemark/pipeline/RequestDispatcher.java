@@ -26,11 +26,11 @@ import io.tidemark.wire.sbe.WitnessRequestDecoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes events of the frames that arrive on accepted connections: greets, then lets requests for partitions run
- * through the stages, answers metadata, and forwards the rest to the conductor. Owned by the lane.
+ * Dispatches frames from accepted connections. Handles handshakes and metadata requests, turns partition requests into
+ * events, and forwards the rest to the conductor. Owned by the lane.
  */
 final class RequestDispatcher {
-    /** Longest time that a produce request may wait for the high watermark, whatever the client asks for. */
+    /** Caps the timeout that a client requests. */
     static final int PRODUCE_WAIT_MAX_MS = 300_000;
 
     private static final long MILLISECOND_NS = 1_000_000L;
@@ -45,14 +45,6 @@ final class RequestDispatcher {
     private @Nullable Replica self;
     private String clusterId = "";
 
-    /**
-     * Creates a dispatcher of a lane that is not registered yet.
-     *
-     * @param lane that runs the events
-     * @param context settings, conductor and image
-     * @param partitions that this broker has
-     * @param fetches opens the sessions of followers
-     */
     RequestDispatcher(Lane lane, LaneContext context, PartitionMap<LanePartition> partitions, FetchService fetches) {
         this.lane = lane;
         this.context = context;
@@ -60,18 +52,12 @@ final class RequestDispatcher {
         this.fetches = fetches;
     }
 
-    /**
-     * Takes the identity that Hellos are answered with.
-     *
-     * @param newSelf this broker in its current incarnation
-     * @param newClusterId that Hellos must name
-     */
     void onRegistered(Replica newSelf, String newClusterId) {
         self = newSelf;
         clusterId = newClusterId;
     }
 
-    /** Forgets the identity: only clients are greeted. */
+    /** Accepts only client handshakes until the next registration. */
     void onFence() {
         self = null;
     }
@@ -109,7 +95,7 @@ final class RequestDispatcher {
                 }
                 forward(source, frame, template);
             }
-            default -> throw new WireFormatException("no request that a broker answers: templateId=" + template);
+            default -> throw new WireFormatException("unsupported request type: templateId=" + template);
         }
     }
 
@@ -121,9 +107,9 @@ final class RequestDispatcher {
         int broker = hello.brokerId();
         long incarnation = hello.incarnation();
         String cluster = hello.clusterId();
-        ConnectionHandoff.Door door = context.doors().door(laneIndex);
-        if (door != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
-            source.connection().handOver(frame, door.transport(), door.acceptor());
+        ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
+        if (endpoint != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
+            source.connection().handOver(frame, endpoint.transport(), endpoint.acceptor());
             return;
         }
         ErrorCode code = ErrorCode.NONE;
@@ -133,15 +119,16 @@ final class RequestDispatcher {
             message = "protocolVersion=" + version + ", expected=" + FrameDescriptor.PROTOCOL_VERSION;
         } else if (self == null && role != Role.CLIENT) {
             code = ErrorCode.COORDINATION_LOST;
-            message = "the broker is not registered at present";
+            message = "the broker is not currently registered";
         } else if (self != null && !cluster.equals(clusterId) && !(cluster.isEmpty() && role == Role.CLIENT)) {
             code = ErrorCode.WRONG_CLUSTER;
             message = "clusterId=" + cluster + ", expected=" + clusterId;
         } else if (laneIndex != context.config().lane()) {
-            boolean isLane = laneIndex < context.doors().lanes();
+            boolean isLane = laneIndex < context.handoff().lanes();
             code = isLane ? ErrorCode.BROKER_CLOSING : ErrorCode.INVALID_REQUEST;
-            message = (isLane ? "the lane does not run: lane=" : "no such lane: lane=") + laneIndex + ", lanes="
-                    + context.doors().lanes() + ", brokerId=" + context.config().brokerId();
+            message = (isLane ? "the lane is not running: lane=" : "no such lane: lane=") + laneIndex + ", lanes="
+                    + context.handoff().lanes() + ", brokerId="
+                    + context.config().brokerId();
         } else if (role == Role.FOLLOWER && lane.fenceCause() != null) {
             code = ErrorCode.INTERNAL;
             message = code.text();
@@ -159,9 +146,9 @@ final class RequestDispatcher {
             return;
         }
         FetchSession session = role == Role.FOLLOWER ? fetches.open(source.connection(), broker, incarnation) : null;
-        source.greet(role, broker, incarnation, session);
+        source.onHandshake(role, broker, incarnation, session);
         if (session != null && incarnation > 0) {
-            // Who fetches under a newer incarnation proves that the earlier process is dead.
+            // A newer incarnation proves that the earlier process is dead.
             event.type = EventType.PEER_DEAD;
             event.replica = new Replica(broker, incarnation - 1);
         }
@@ -182,7 +169,7 @@ final class RequestDispatcher {
         event.index = frame.payloadIndex();
         event.length = frame.payloadLength();
         if (event.acks < AppendStage.ACKS_ALL || event.acks > AppendStage.ACKS_LEADER) {
-            event.fail(ErrorCode.INVALID_REQUEST, "acks are -1, 0 or 1: acks=" + event.acks);
+            event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + event.acks);
         } else if (source.isOverfull() || (event.acks == AppendStage.ACKS_ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
@@ -231,8 +218,7 @@ final class RequestDispatcher {
 
     private void forward(InboundConnection source, Frame frame, int template) {
         if (source.isOverfull()) {
-            throw new WireFormatException(
-                    "too many unanswered requests on one connection: pending=" + source.pending());
+            throw new WireFormatException("too many pending requests on one connection: pending=" + source.pending());
         }
         byte[] header = new byte[frame.headerLength()];
         frame.buffer().getBytes(frame.headerIndex(), header);

@@ -7,46 +7,35 @@ import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forces the logs of one lane to the disk, one after the other. Everything that is appended to a log while others are
- * forced, or an earlier part of itself, goes with its next force: the slower the disk, the more records share one.
+ * Fsyncs one lane's logs in turn. Each fsync covers everything appended so far, so a slower disk yields larger group
+ * commits.
  *
- * <p>The lane asks by {@link #offer} and is answered by an event in its ring, once for each question. While the ring is
- * full nothing more is forced.
+ * <p>Every {@link #offer} is completed by one event in the lane's ring. The agent pauses while the ring is full.
  *
- * <p><b>Threading:</b> {@link #doWork} a thread of its own, which waits for the disk; {@link #offer} and {@link #wake}
- * the lane's thread; {@link #replies} and {@link #isAwaited} any thread.
+ * <p><b>Threading:</b> {@link #doWork} blocks on the disk and needs its own thread. The lane's thread calls {@link
+ * #offer} and {@link #wake}; any thread may call {@link #replies} and {@link #isAwaited}.
  */
 public final class SyncAgent implements Agent {
-    /** Most logs that wait for their force here; more wait in the lane. */
+    /** Further requests wait in {@link SyncRequests}. */
     static final int QUEUE_MAX = 1024;
 
-    private static final int FORCES_PER_CYCLE = 64;
+    private static final int FSYNCS_PER_CYCLE = 64;
 
     private final String name;
     private final LaneProxy lane;
     private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
-    private final AtomicLong questions = new AtomicLong();
+    private final AtomicLong requests = new AtomicLong();
     private final AtomicLong replies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
-    private @Nullable LanePartition forced;
+    private @Nullable LanePartition completed;
     private @Nullable Throwable failure;
 
-    /**
-     * Makes the agent; nothing is forced before it runs.
-     *
-     * @param name of the agent
-     * @param lane is told what was forced
-     */
     SyncAgent(String name, LaneProxy lane) {
         this.name = name;
         this.lane = lane;
     }
 
-    /**
-     * Sets how the agent is woken when something is to be forced. Any thread, before the agent runs.
-     *
-     * @param task may be run by any thread
-     */
+    /** Sets the thread-safe task that wakes this agent. Call before the agent runs. */
     public void wakeUp(Runnable task) {
         wakeUp = task;
     }
@@ -56,40 +45,26 @@ public final class SyncAgent implements Agent {
         return name;
     }
 
-    /**
-     * Asks for a force of everything that is in a log now. Lane's thread.
-     *
-     * @param partition whose log it is; not asked for again before its answer
-     * @return false if there is no room
-     */
+    /** Requests an fsync, or returns false if the queue is full. At most one per partition may be in flight. */
     boolean offer(LanePartition partition) {
         if (!queue.offer(partition)) {
             return false;
         }
-        // One writer.
-        questions.lazySet(questions.getPlain() + 1);
+        // Single writer.
+        requests.lazySet(requests.getPlain() + 1);
         return true;
     }
 
-    /**
-     * How often it has answered the lane.
-     *
-     * @return a number that stands still while the disk does
-     */
+    /** Returns the number of completed requests, for stall detection. */
     public long replies() {
         return replies.get();
     }
 
-    /**
-     * Whether the lane waits for an answer.
-     *
-     * @return false if there is nothing to force
-     */
+    /** Returns whether a request is in flight. */
     public boolean isAwaited() {
-        return questions.get() != replies.get();
+        return requests.get() != replies.get();
     }
 
-    /** Wakes the agent after {@link #offer}. Lane's thread. */
     void wake() {
         wakeUp.run();
     }
@@ -97,40 +72,40 @@ public final class SyncAgent implements Agent {
     @Override
     public int doWork() {
         int work = 0;
-        while (tell() && work < FORCES_PER_CYCLE) {
+        while (publishResult() && work < FSYNCS_PER_CYCLE) {
             LanePartition next = queue.poll();
             if (next == null) {
                 break;
             }
-            force(next);
+            fsync(next);
             work++;
         }
         return work;
     }
 
-    private void force(LanePartition partition) {
+    private void fsync(LanePartition partition) {
         failure = null;
         try {
             partition.log.flush();
         } catch (StorageException | IllegalStateException | InternalError e) {
-            // The log failed, was closed, or lies on pages that cannot be had: nothing of it may be promised.
+            // The log failed, was closed, or hit a mapped-memory fault, so nothing may be acknowledged.
             failure = e;
         }
-        forced = partition;
+        completed = partition;
     }
 
-    /** Answers the lane; false if it has no room. */
-    private boolean tell() {
-        LanePartition replied = forced;
-        if (replied == null) {
+    /** Returns false if the lane's ring is full. */
+    private boolean publishResult() {
+        LanePartition partition = completed;
+        if (partition == null) {
             return true;
         }
-        if (!lane.flushed(replied, failure)) {
+        if (!lane.flushed(partition, failure)) {
             return false;
         }
-        forced = null;
+        completed = null;
         failure = null;
-        // One writer.
+        // Single writer.
         replies.lazySet(replies.getPlain() + 1);
         return true;
     }

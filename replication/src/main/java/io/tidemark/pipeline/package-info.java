@@ -1,9 +1,9 @@
 /**
- * The lane: {@link io.tidemark.pipeline.LaneAgent} runs the lane's sockets and the three stages of its ring, which
- * append, track progress and complete requests. Other threads reach it through {@link
- * io.tidemark.pipeline.LaneProxy}.
+ * The broker's data path. Internal: not part of the API.
  *
- * <p>Everything here is owned by the lane's thread but the proxy, the gauges and the counters.
+ * <p>A lane is a single-threaded event loop that owns some of a broker's partitions. {@link
+ * io.tidemark.pipeline.LaneAgent} polls its sockets and runs three stages: append, progress and completion. Other
+ * threads use only {@link io.tidemark.pipeline.LaneProxy}, the gauges and the counters.
  */
 @NullMarked
 package io.tidemark.pipeline;

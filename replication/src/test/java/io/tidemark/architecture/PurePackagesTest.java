@@ -11,7 +11,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The packages that decide know no thread, file, socket or clock: the build proves it, without an exception list. */
+/** Protocol logic must not use threads, files, sockets or clocks. */
 @AnalyzeClasses(
         packages = {"io.tidemark.partition", "io.tidemark.controller"},
         importOptions = ImportOption.DoNotIncludeTests.class)
@@ -37,7 +37,7 @@ class PurePackagesTest {
             .should()
             .onlyDependOnClassesThat(not(belongToAnyOf(Thread.class, System.class, Process.class, Runtime.class)));
 
-    // The partition's rules are below the controller's: a leader works without a controller.
+    // A leader works without a controller.
     @ArchTest
     static final ArchRule PARTITION_KNOWS_NO_CONTROLLER = classes()
             .that()

@@ -1,8 +1,10 @@
 package io.tidemark.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.callMethod;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -15,9 +17,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * What the packages of this module may know and call. There is no list of exceptions: the seams are named in the rules.
- */
+/** Dependency rules for this module's packages. */
 @AnalyzeClasses(
         packages = {
             "io.tidemark.broker",
@@ -26,6 +26,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.controller",
             "io.tidemark.fetch",
             "io.tidemark.metadata",
+            "io.tidemark.migration",
             "io.tidemark.partition",
             "io.tidemark.pipeline",
             "io.tidemark.transport",
@@ -33,7 +34,24 @@ import java.util.concurrent.ThreadLocalRandom;
         },
         importOptions = ImportOption.DoNotIncludeTests.class)
 class ReplicationArchitectureTest {
-    // A back end is found by the scheme of a URI; its client library is on nobody's class path but its own.
+    // API entry points create their implementations, which in turn use the API's value types.
+    @ArchTest
+    static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.tidemark.(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(resideInAPackage("io.tidemark.client"), resideInAPackage("io.tidemark.client.internal"))
+            .ignoreDependency(resideInAPackage("io.tidemark.broker"), resideInAPackage("io.tidemark.broker.internal"));
+
+    // Migration blocks and uses real files, time and randomness, so brokers and clients must not call it.
+    @ArchTest
+    static final ArchRule NO_PACKAGE_DEPENDS_ON_MIGRATION = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.tidemark.migration..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("io.tidemark.migration..");
+
+    // Back ends are discovered by URI scheme, so their libraries remain optional.
     @ArchTest
     static final ArchRule NO_BACK_END_IS_NAMED = noClasses()
             .should()
@@ -47,12 +65,15 @@ class ReplicationArchitectureTest {
                     "io.tidemark.tools..",
                     "io.tidemark.jmh..");
 
-    // The lane and the decisions go on without knowing which service keeps the records.
     @ArchTest
-    static final ArchRule COORDINATION_IS_THE_CONTROL_PLANES_BUSINESS = noClasses()
+    static final ArchRule ONLY_THE_CONTROL_PLANE_USES_COORDINATION = noClasses()
             .that()
             .resideOutsideOfPackages(
-                    "io.tidemark.conductor..", "io.tidemark.metadata..", "io.tidemark.client..", "io.tidemark.broker..")
+                    "io.tidemark.conductor..",
+                    "io.tidemark.metadata..",
+                    "io.tidemark.client..",
+                    "io.tidemark.broker..",
+                    "io.tidemark.migration..")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.tidemark.coordination..");
@@ -74,7 +95,7 @@ class ReplicationArchitectureTest {
             .haveNameMatching("java\\.net\\.(Socket|ServerSocket|DatagramSocket)|java\\.nio\\.channels\\..*");
 
     @ArchTest
-    static final ArchRule THE_RING_IS_THE_PIPELINES_BUSINESS = noClasses()
+    static final ArchRule ONLY_PIPELINE_USES_DISRUPTOR = noClasses()
             .that()
             .resideOutsideOfPackage("io.tidemark.pipeline..")
             .should()
@@ -82,32 +103,31 @@ class ReplicationArchitectureTest {
             .resideInAnyPackage("com.lmax.disruptor..");
 
     @ArchTest
-    static final ArchRule JSON_IS_THE_METADATAS_BUSINESS = noClasses()
+    static final ArchRule ONLY_METADATA_AND_MIGRATION_USE_JSON = noClasses()
             .that()
-            .resideOutsideOfPackage("io.tidemark.metadata..")
+            .resideOutsideOfPackages("io.tidemark.metadata..", "io.tidemark.migration..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("com.fasterxml.jackson..");
 
-    // Clients speak the wire protocol; they must not lean on a broker that happens to live in the same process.
+    // Clients use the wire protocol even when the broker is in the same process.
     @ArchTest
-    static final ArchRule CLIENTS_KNOW_NO_BROKER = noClasses()
+    static final ArchRule CLIENTS_AND_MIGRATION_DO_NOT_USE_THE_BROKER = noClasses()
             .that()
-            .resideInAPackage("io.tidemark.client..")
+            .resideInAnyPackage("io.tidemark.client..", "io.tidemark.migration..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
                     "io.tidemark.broker..", "io.tidemark.conductor..", "io.tidemark.fetch..", "io.tidemark.pipeline..");
 
-    // What is known, a broker's life, the controller's office, evidence of deaths: each knows those before it only.
     @ArchTest
-    static final ArchRule THE_CONDUCTORS_PARTS_ARE_LAYERS = layeredArchitecture()
+    static final ArchRule CONDUCTOR_PACKAGES_ARE_LAYERED = layeredArchitecture()
             .consideringOnlyDependenciesInAnyPackage("io.tidemark.conductor..")
             .layer("conductor")
             .definedBy("io.tidemark.conductor")
-            .layer("evidence")
+            .layer("failure")
             .definedBy("io.tidemark.conductor.failure..")
-            .layer("office")
+            .layer("controller")
             .definedBy("io.tidemark.conductor.controller..")
             .layer("session")
             .definedBy("io.tidemark.conductor.session..")
@@ -115,15 +135,15 @@ class ReplicationArchitectureTest {
             .definedBy("io.tidemark.conductor.cluster..")
             .whereLayer("conductor")
             .mayNotBeAccessedByAnyLayer()
-            .whereLayer("evidence")
+            .whereLayer("failure")
             .mayOnlyBeAccessedByLayers("conductor")
-            .whereLayer("office")
-            .mayOnlyBeAccessedByLayers("conductor", "evidence")
+            .whereLayer("controller")
+            .mayOnlyBeAccessedByLayers("conductor", "failure")
             .whereLayer("session")
-            .mayOnlyBeAccessedByLayers("conductor", "evidence", "office");
+            .mayOnlyBeAccessedByLayers("conductor", "failure", "controller");
 
     @ArchTest
-    static final ArchRule NOTHING_BELOW_KNOWS_THE_BROKER = noClasses()
+    static final ArchRule NO_PACKAGE_DEPENDS_ON_BROKER = noClasses()
             .that()
             .resideOutsideOfPackage("io.tidemark.broker..")
             .should()
@@ -131,7 +151,7 @@ class ReplicationArchitectureTest {
             .resideInAPackage("io.tidemark.broker..");
 
     @ArchTest
-    static final ArchRule THE_WIRE_KNOWS_NOBODY = noClasses()
+    static final ArchRule WIRE_DEPENDS_ON_NO_OTHER_PACKAGE = noClasses()
             .that()
             .resideInAnyPackage("io.tidemark.wire..")
             .should()
@@ -147,21 +167,24 @@ class ReplicationArchitectureTest {
                     "io.tidemark.pipeline..",
                     "io.tidemark.transport..");
 
-    // Segments, files and checksums are log-storage's own; logs are used by their public face.
     @ArchTest
-    static final ArchRule LOGS_ARE_USED_BY_THEIR_PUBLIC_FACE = noClasses()
+    static final ArchRule LOG_INTERNALS_ARE_NOT_USED = noClasses()
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
+                    "io.tidemark.log.core..",
+                    "io.tidemark.log.store..",
                     "io.tidemark.log.segment..",
                     "io.tidemark.log.format..",
                     "io.tidemark.log.recovery..",
                     "io.tidemark.log.retention..");
 
     @ArchTest
-    static final ArchRule CLOCKS_THREADS_AND_CHANCE_ARE_PASSED_IN = noClasses()
+    static final ArchRule CLOCKS_THREADS_AND_RANDOMNESS_ARE_INJECTED = noClasses()
             .that()
             .doNotHaveFullyQualifiedName("io.tidemark.broker.SystemSeams")
+            .and()
+            .resideOutsideOfPackage("io.tidemark.migration..")
             .should(callMethod(System.class, "nanoTime"))
             .orShould(callMethod(System.class, "currentTimeMillis"))
             .orShould(callMethod(Math.class, "random"))
@@ -177,7 +200,9 @@ class ReplicationArchitectureTest {
             .callConstructor(Thread.class, Runnable.class, String.class);
 
     @ArchTest
-    static final ArchRule FILES_ARE_TOUCHED_BY_THE_LOGS_ONLY = noClasses()
+    static final ArchRule ONLY_MIGRATION_USES_FILES_DIRECTLY = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.tidemark.migration..")
             .should()
             .dependOnClassesThat()
             .areAssignableTo(Files.class)
@@ -186,7 +211,7 @@ class ReplicationArchitectureTest {
             .areAssignableTo(FileChannel.class);
 
     @ArchTest
-    static final ArchRule NOBODY_SLEEPS_PRINTS_OR_EXITS = noClasses()
+    static final ArchRule NO_CLASS_SLEEPS_PRINTS_OR_EXITS = noClasses()
             .should(callMethod(Thread.class, "sleep", long.class))
             .orShould(callMethod(System.class, "exit", int.class))
             .orShould(callMethod(Runtime.class, "halt", int.class))
@@ -195,7 +220,6 @@ class ReplicationArchitectureTest {
             .orShould()
             .accessField(System.class, "err");
 
-    // Few lines, from those who know the whole: the agents, the broker and the client.
     @ArchTest
     static final ArchRule DECISIONS_AND_SEAMS_DO_NOT_LOG = noClasses()
             .that()
@@ -203,6 +227,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.partition..",
                     "io.tidemark.controller..",
                     "io.tidemark.metadata..",
+                    "io.tidemark.migration..",
                     "io.tidemark.wire..",
                     "io.tidemark.fetch..",
                     "io.tidemark.transport..")

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Leadership is to go back while the coordination service does not answer. */
+/** Preferred leader balancing during a coordination outage. */
 class BalanceOutageTest {
     private static final long MINUTE_NS = 60_000_000_000L;
     private static final Replica A = new Replica(1, 10);
@@ -42,8 +42,8 @@ class BalanceOutageTest {
         assertEquals(A, out.lastState().leader());
     }
 
-    // CP-11 f: nobody knows whether the move was written. Nothing is tried again while that is so, for however long,
-    // and when it turns out not to be written it is tried at the next look, from the same version.
+    // CP-11 f: no retry while the outcome is unknown. If the write did not apply, the next check retries from the same
+    // version.
     @Test
     void shouldMoveNothingTwiceWhileTheOutcomeIsUnknown() {
         startAndMove();

@@ -48,7 +48,7 @@ class ClusterImageTest {
         assertThrows(UnsupportedOperationException.class, () -> image.brokers().clear());
     }
 
-    // C-07: what is published never goes back.
+    // C-07: published state never regresses.
     @Test
     void shouldKeepTheNewestRecordAndController() {
         PartitionId id = new PartitionId(TOPIC.topicId(), 0);

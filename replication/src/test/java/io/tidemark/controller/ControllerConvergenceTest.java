@@ -22,8 +22,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
- * A controller against a store that is slow, whose answers get lost, and to which leaders write too, while brokers come
- * and go. When all is told, every partition is where a fresh computation would put it.
+ * Runs a controller against a slow store with lost replies, concurrent leader writes and broker restarts. Once all
+ * messages are delivered, every partition must match a fresh computation.
  */
 class ControllerConvergenceTest {
     // CP-12, CP-13, CP-14, K-04.
@@ -88,29 +88,29 @@ class ControllerConvergenceTest {
 
         @Override
         public void writePartition(PartitionId id, StateVersion expected, PartitionState state) {
-            assertTrue(busy.add(id), "two writes of one partition are under way: " + id);
+            assertTrue(busy.add(id), "two writes of one partition are in flight: " + id);
             assertEquals(3, state.controllerEpoch());
             sent.add(new RecordedControl.Write(id, expected, state));
         }
 
         @Override
         public void storeTopic(long requestId, TopicChange change) {
-            throw new AssertionError("nobody asked for a topic");
+            throw new AssertionError("unexpected topic");
         }
 
         @Override
         public void deleteTopic(long requestId, TopicState topic) {
-            throw new AssertionError("nobody asked for a deletion");
+            throw new AssertionError("unexpected deletion");
         }
 
         @Override
         public void publishTopic(TopicState topic) {
-            throw new AssertionError("nobody asked for a change");
+            throw new AssertionError("unexpected change");
         }
 
         @Override
         public void publishDeletion(TopicState topic) {
-            throw new AssertionError("nobody asked for a deletion");
+            throw new AssertionError("unexpected deletion");
         }
 
         @Override
@@ -122,12 +122,12 @@ class ControllerConvergenceTest {
 
         @Override
         public void askLogEnd(PartitionId id, Replica replica) {
-            // Nobody loses anything here, so that nobody has to tell.
+            // No broker loses data in this test.
         }
 
         @Override
         public void reply(long requestId, AdminResult result) {
-            throw new AssertionError("nobody asked for a topic");
+            throw new AssertionError("unexpected topic");
         }
 
         void step() {
@@ -156,7 +156,7 @@ class ControllerConvergenceTest {
             core.onBrokers(new TreeMap<>(brokers));
         }
 
-        /** A live leader takes a live replica into its ISR, or puts one out. */
+        /** A live leader expands or shrinks its ISR. */
         private void leaderWrites() {
             PartitionId id = new PartitionId(new UUID(1, 1), random.nextInt(PARTITIONS));
             PartitionState state = current(id).state();
@@ -183,7 +183,7 @@ class ControllerConvergenceTest {
             RecordedControl.Write write = sent.remove(random.nextInt(sent.size()));
             int fate = random.nextInt(6);
             if (fate < 2) {
-                // Nobody learns whether it applied: at once, later, or never.
+                // Unknown outcome: the write applies now, later or never.
                 unknown++;
                 if (fate == 0) {
                     apply(write);

@@ -56,9 +56,9 @@ class ControllerCoreTest {
                 .build());
     }
 
-    // Brokers get every record from a new controller; nothing is written while all leaders live.
+    // Nothing is written while all leaders are alive.
     @Test
-    void shouldPublishEverythingWhenTakingOffice() {
+    void shouldPublishEverythingWhenElected() {
         start(all());
 
         assertEquals(List.of(P0, P1), out.publishedIds());
@@ -107,7 +107,7 @@ class ControllerCoreTest {
         assertEquals(1, out.published.size());
     }
 
-    // CP-14: while a write is under way any number of changes cost nothing; then one decision on the present.
+    // CP-14: any number of changes during a write lead to one decision afterwards.
     @Test
     void shouldCoalesceChangesWhileAWriteIsInFlight() {
         start(without(1));
@@ -124,7 +124,7 @@ class ControllerCoreTest {
         assertEquals(V2, out.writes.get(out.writes.size() - 1).expected());
     }
 
-    // A conflict on one partition holds up no other, and is decided again on the record as it is now.
+    // A conflict on one partition does not delay the others.
     @Test
     void shouldDecideAgainOnTheRecordAfterAConflict() {
         start(without(1));
@@ -142,9 +142,9 @@ class ControllerCoreTest {
         assertEquals(shrunk.partitionEpoch() + 1, out.lastState().partitionEpoch());
     }
 
-    // The record that beat us was told by the watch before the conflict was: the read after it still ends the wait.
+    // The watch delivers the winning state before the conflict is reported. The following read still ends the wait.
     @Test
-    void shouldGoOnWhenRecordWasKnownBeforeTheConflict() {
+    void shouldContinueWhenRecordWasKnownBeforeTheConflict() {
         start(without(1));
         PartitionState shrunk = LED_BY_A.withIsr(List.of(A, C), List.of());
         core.onPartitionState(P0, shrunk, V2);
@@ -157,7 +157,7 @@ class ControllerCoreTest {
         assertEquals(C, out.lastState().leader());
     }
 
-    // K-04: the record did not move: the same condition again, so that at most one of both writes applies.
+    // K-04: the retry uses the same condition, so at most one of the two writes applies.
     @Test
     void shouldRepeatWriteWhenOutcomeIsUnknownAndRecordDidNotMove() {
         start(without(1));
@@ -170,14 +170,14 @@ class ControllerCoreTest {
 
         assertEquals(2, writesTo(P0));
         assertEquals(V1, out.writes.get(1).expected());
-        // The first one landed after all: ours conflicts, and its record is as good.
+        // The first write applied late, so the retry conflicts.
         core.onWriteConflict(P0);
         core.onPartitionState(P0, out.writes.get(0).state(), V2);
         assertEquals(2, writesTo(P0));
         assertEquals(0, core.offlinePartitions());
     }
 
-    // K-04: the record moved: the write is settled, whoever moved it.
+    // K-04: a newer state from any writer resolves the outcome.
     @Test
     void shouldTakeRecordThatMovedAfterUnknownOutcome() {
         start(without(1));
@@ -261,7 +261,7 @@ class ControllerCoreTest {
         assertTrue(out.lastState().leader().broker() != 2);
     }
 
-    // CP-16: two requests for one name: one winner; the other one waits and is then told.
+    // CP-16: of two requests for one name, the second gets Busy and then Exists.
     @Test
     void shouldTellLoserThatTopicExists() {
         start(all());
@@ -271,17 +271,18 @@ class ControllerCoreTest {
         core.admin(3, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
 
         assertEquals(
-                new AdminResult.Busy("another change of the topic is under way: topic=new; try again when it is done"),
+                new AdminResult.Busy(
+                        "another change of the topic is in progress: topic=new; try again when it is done"),
                 out.replies.get(2L));
         assertEquals(
-                new AdminResult.Exists("topic exists: topic=new; choose another name, or use the topic that is there"),
+                new AdminResult.Exists("topic exists: topic=new; choose another name, or use the existing topic"),
                 out.replies.get(3L));
         assertEquals(1, out.creations.size());
     }
 
-    // The store says no: somebody else's topic has the name, or the topic does not fit.
+    // The store rejects the topic because its name is taken or it is too large.
     @Test
-    void shouldAnswerRejectionsAndFailures() {
+    void shouldReportRejectionsAndFailures() {
         start(without(3));
         core.admin(1, new CreateTopic("new", 1, 3, 2, Durability.REPLICATED));
         core.admin(2, new CreateTopic("new", 1, 2, 2, Durability.REPLICATED));
@@ -304,7 +305,7 @@ class ControllerCoreTest {
         assertThrows(IllegalArgumentException.class, () -> core.onTopicStored(1, one));
     }
 
-    // Replica j of partition i stands on broker (i + j) mod n, sorted, also for partitions that are added later.
+    // Replica j of partition i goes to broker (i + j) mod n, also for added partitions.
     @Test
     void shouldPlaceByPositionWhenAsked() {
         start(all());
@@ -336,7 +337,6 @@ class ControllerCoreTest {
         assertEquals(C, creation.states().get(0).leader());
     }
 
-    // New partitions follow the ones that are there; the topic's next value says how many there are.
     @Test
     void shouldAddPartitions() {
         start(all());
@@ -359,7 +359,7 @@ class ControllerCoreTest {
                         .state());
     }
 
-    // CP-06: what cannot be is refused, and nothing is written.
+    // CP-06.
     @Test
     void shouldRejectPartitionsThatCannotBeAdded() {
         start(all());
@@ -373,18 +373,20 @@ class ControllerCoreTest {
         assertEquals(new AdminResult.Unknown("unknown topic: topic=new; check its name"), out.reply(1));
         assertTrue(out.reply(3) instanceof AdminResult.Busy);
         assertEquals(
-                new AdminResult.Rejected("partitions cannot be removed: topic=new, partitions=3, wanted=2; their records"
-                        + " would be lost, and keys would move to other partitions; create another topic and copy the"
-                        + " records"),
+                new AdminResult.Rejected(
+                        "partitions cannot be removed: topic=new, partitions=3, wanted=2; their records"
+                                + " would be lost, and keys would move to other partitions; create another topic"
+                                + " and copy the records"),
                 out.reply(4));
         assertEquals(
-                new AdminResult.NoChange("the topic has so many partitions already: topic=new, partitions=3; name the"
-                        + " number that it is to have in the end, more than 3"),
+                new AdminResult.NoChange(
+                        "the topic already has this many partitions: topic=new, partitions=3; specify the new"
+                                + " total, which must be more than 3"),
                 out.reply(5));
         assertEquals(1, out.creations.size());
     }
 
-    // The topic was changed by somebody else between the decision and the write.
+    // The topic changes between the decision and the write.
     @Test
     void shouldLetAnotherChangeBeTriedAgainWhenTheTopicMovedOn() {
         start(all());
@@ -414,7 +416,7 @@ class ControllerCoreTest {
         assertTrue(out.reply(4) instanceof AdminResult.Exists);
     }
 
-    // CP-01: after leaving office nothing is emitted, whatever is still in the queue.
+    // CP-01.
     @Test
     void shouldEmitNothingAfterResigning() {
         start(without(1));
@@ -442,7 +444,7 @@ class ControllerCoreTest {
         return out.writes.stream().filter(write -> write.id().equals(id)).count();
     }
 
-    private static PartitionChanges wish(PartitionChanges.Kind kind, int partition, Integer... replicas) {
+    private static PartitionChanges request(PartitionChanges.Kind kind, int partition, Integer... replicas) {
         return new PartitionChanges(kind, List.of(new PartitionChanges.Target("t", partition, List.of(replicas))));
     }
 
@@ -456,11 +458,11 @@ class ControllerCoreTest {
         return more;
     }
 
-    // The wish is answered when the record says so; the switch follows by itself when the target is in sync.
+    // The reply follows the first write. The second happens once the target is in sync.
     @Test
     void shouldReassignInTwoWrites() {
         start(four());
-        core.admin(1, wish(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
+        core.admin(1, request(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
         assertTrue(out.replies.isEmpty());
         PartitionState started = out.lastState();
         assertEquals(List.of(4), started.adding());
@@ -492,11 +494,11 @@ class ControllerCoreTest {
         assertEquals(B, out.lastState().leader());
     }
 
-    // K-04: the answer is lost, the write landed: found done. It did not land: written again under the same condition.
+    // K-04: after a lost reply, an applied write completes the request and an unapplied one is retried.
     @Test
     void shouldSettleARequestWhoseOutcomeIsUnknown() {
         start(four());
-        core.admin(1, wish(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
+        core.admin(1, request(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
         PartitionState started = out.lastState();
         core.onWriteUnknown(P0);
         core.onPartitionState(P0, LED_BY_A, V1);
@@ -509,11 +511,11 @@ class ControllerCoreTest {
         assertEquals(2, out.writes.size());
     }
 
-    // CP-12: the leader changed the ISR meanwhile; the wish is decided anew on what is stored now.
+    // CP-12: the leader changed the ISR concurrently.
     @Test
     void shouldDecideARequestAgainAfterAConflict() {
         start(four());
-        core.admin(1, wish(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
+        core.admin(1, request(PartitionChanges.Kind.REASSIGN, 0, 4, 2, 3));
         core.onWriteConflict(P0);
         PartitionState shrunk = LED_BY_A.withIsr(List.of(A, B), List.of());
         core.onPartitionState(P0, shrunk, V2);
@@ -523,22 +525,22 @@ class ControllerCoreTest {
         assertEquals(List.of(4), out.lastState().adding());
     }
 
-    // A dead leader comes first; the wish waits for that write.
+    // Replacing a dead leader takes precedence over a request.
     @Test
     void shouldMoveALeaderBeforeARequest() {
         start(without(1));
-        core.admin(1, wish(PartitionChanges.Kind.ELECT_PREFERRED, 0));
+        core.admin(1, request(PartitionChanges.Kind.ELECT_PREFERRED, 0));
         PartitionState moved = out.lastState();
         assertEquals(B, moved.leader());
         core.onWriteCommitted(P0, moved, V2);
 
         assertEquals(PartitionResult.Outcome.REFUSED, result(1).outcome());
-        assertTrue(result(1).message().startsWith("the preferred leader is not fit to lead: partition=t-0, broker=1"));
+        assertTrue(result(1).message().startsWith("the preferred leader is not available: partition=t-0, broker=1"));
     }
 
-    // One bad entry refuses nothing but itself.
+    // An invalid entry does not affect the others.
     @Test
-    void shouldAnswerForEachPartition() {
+    void shouldReplyForEachPartition() {
         start(four());
         core.admin(
                 1,
@@ -561,7 +563,7 @@ class ControllerCoreTest {
                                 .toList());
     }
 
-    // Who asks for everything hears of what was done.
+    // A request for all partitions omits the unchanged ones from its reply.
     @Test
     void shouldElectPreferredLeadersEverywhere() {
         start(all());
@@ -575,9 +577,9 @@ class ControllerCoreTest {
         assertEquals(1, results.get(0).partition());
     }
 
-    // By itself, at the second look, and with the conditional write that every other decision takes.
+    // Leadership moves at the second check, by a conditional write.
     @Test
-    void shouldBalanceByItself() {
+    void shouldBalanceAutomatically() {
         start(all());
         assertEquals(0, core.tick(0));
         assertEquals(0, core.tick(59_000_000_000L));
@@ -588,7 +590,7 @@ class ControllerCoreTest {
         assertEquals(7, out.lastState().controllerEpoch());
     }
 
-    // Only without any leader, and without anybody who could lead with everything.
+    // Requires that there is no leader and no clean candidate.
     @Test
     void shouldElectUncleanlyOnRequestOnly() {
         PartitionState alone = Fixtures.state(A, List.of(A), List.of());
@@ -599,13 +601,13 @@ class ControllerCoreTest {
                 .build());
         assertTrue(out.writes.isEmpty());
 
-        core.admin(1, wish(PartitionChanges.Kind.ELECT_UNCLEAN, 0));
+        core.admin(1, request(PartitionChanges.Kind.ELECT_UNCLEAN, 0));
         out.asked.forEach(replica -> core.onLogEnd(P0, replica, new LogEnd(4, 10)));
         assertEquals(B, out.lastState().leader());
         assertEquals(List.of(B), out.lastState().isr());
         assertEquals(alone.leaderEpoch() + 1, out.lastState().leaderEpoch());
         core.onWriteCommitted(P0, out.lastState(), V2);
-        core.admin(2, wish(PartitionChanges.Kind.ELECT_UNCLEAN, 0));
+        core.admin(2, request(PartitionChanges.Kind.ELECT_UNCLEAN, 0));
         core.onLogEnd(P0, B, new LogEnd(5, 10));
 
         assertEquals(PartitionResult.Outcome.DONE, result(1).outcome());
@@ -614,8 +616,8 @@ class ControllerCoreTest {
 
     @Test
     void shouldRejectAnUncleanElectionWhereACleanOneIsPossible() {
-        PartitionDecision ruling = LeaderSelector.unclean("t-0", LED_BY_A, without(1), Map.of());
-        assertEquals(PartitionResult.Outcome.REFUSED, ruling.outcome());
+        PartitionDecision decision = LeaderSelector.unclean("t-0", LED_BY_A, without(1), Map.of());
+        assertEquals(PartitionResult.Outcome.REFUSED, decision.outcome());
         assertEquals(
                 PartitionResult.Outcome.REFUSED,
                 LeaderSelector.unclean("t-0", LED_BY_A, Map.of(), Map.of()).outcome());

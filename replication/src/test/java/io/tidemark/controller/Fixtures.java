@@ -8,16 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Brokers and records for tests. */
+/** Broker registrations and partition states for tests. */
 final class Fixtures {
     private Fixtures() {}
 
-    /** A running broker that lost nothing since an incarnation. */
     static BrokerRegistration broker(int id, long incarnation, long intactSince) {
         return broker(id, incarnation, intactSince, intactSince);
     }
 
-    /** A running broker that lost nothing since an incarnation, and nothing that was forced since another. */
     static BrokerRegistration broker(int id, long incarnation, long intactSince, long storedSince) {
         return new BrokerRegistration(
                 id,
@@ -32,13 +30,11 @@ final class Fixtures {
                 BrokerRegistration.Status.RUNNING);
     }
 
-    /** A running broker in a rack. */
     static BrokerRegistration inRack(int id, String rack) {
         return new BrokerRegistration(
                 id, 1, 1, 1, "host" + id, 9_000 + id, 1, rack, "storage-" + id, BrokerRegistration.Status.RUNNING);
     }
 
-    /** The same broker, about to leave. */
     static BrokerRegistration leaving(BrokerRegistration broker) {
         return new BrokerRegistration(
                 broker.broker(),
@@ -66,7 +62,6 @@ final class Fixtures {
         return state(leader, isr, elr, Durability.REPLICATED);
     }
 
-    /** The same, under a durability. */
     static PartitionState state(Replica leader, List<Replica> isr, List<Replica> elr, Durability durability) {
         return new PartitionState(
                 List.of(1, 2, 3),

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Who leads after a process is gone. */
 class LeaderSelectorTest {
     private static final Replica A = new Replica(1, 10);
     private static final Replica B = new Replica(2, 20);
@@ -45,12 +44,12 @@ class LeaderSelectorTest {
         assertEquals(10, next.partitionEpoch());
     }
 
-    // FSYNCED: power failed everywhere at once; what was forced is there, so that the first of the assignment leads.
+    // FSYNCED: after a cluster-wide power failure, the preferred replica leads.
     @Test
-    void shouldElectAMemberThatLostPowerWhereRecordsWereForced() {
+    void shouldElectAMemberThatLostPowerWhereRecordsWereFsynced() {
         BrokerRegistration[] all = {broker(1, 11, 11, 10), broker(2, 21, 21, 20), broker(3, 31, 31, 30)};
-        PartitionState forced = state(A, List.of(A, B, C), List.of(), Durability.FSYNCED);
-        PartitionState next = elected(forced, all);
+        PartitionState fsynced = state(A, List.of(A, B, C), List.of(), Durability.FSYNCED);
+        PartitionState next = elected(fsynced, all);
 
         assertEquals(new Replica(1, 11), next.leader());
         assertEquals(List.of(new Replica(1, 11)), next.isr());
@@ -58,15 +57,15 @@ class LeaderSelectorTest {
         assertTrue(select(ALL_IN_SYNC, all).isEmpty());
     }
 
-    // FSYNCED: what was forced may be lost too, of the first by one incarnation; an eligible member is judged alike.
+    // FSYNCED: neither an ISR nor an ELR member that may have lost fsynced data is electable.
     @Test
-    void shouldElectNobodyWhoMayHaveLostForcedRecords() {
-        PartitionState forced = state(A, List.of(A), List.of(B), Durability.FSYNCED);
-        assertTrue(select(forced, broker(1, 11, 11, 11)).isEmpty());
-        assertTrue(select(forced, broker(1, 11, 11, 11), broker(2, 21, 21, 21)).isEmpty());
+    void shouldNotElectAReplicaThatMayHaveLostFsyncedRecords() {
+        PartitionState fsynced = state(A, List.of(A), List.of(B), Durability.FSYNCED);
+        assertTrue(select(fsynced, broker(1, 11, 11, 11)).isEmpty());
+        assertTrue(select(fsynced, broker(1, 11, 11, 11), broker(2, 21, 21, 21)).isEmpty());
         assertEquals(
                 new Replica(2, 21),
-                elected(forced, broker(1, 11, 11, 11), broker(2, 21, 21, 20)).leader());
+                elected(fsynced, broker(1, 11, 11, 11), broker(2, 21, 21, 20)).leader());
     }
 
     // The leader is registered, but dead: only a member of the stored ISR that never stopped can follow.
@@ -105,9 +104,9 @@ class LeaderSelectorTest {
         assertEquals(List.of(A), next.elr());
     }
 
-    // Nobody could follow: not who leaves too, was restarted, is proven dead, or is only eligible.
+    // Replicas that are leaving, restarted, confirmed dead or only in the ELR cannot take over.
     @Test
-    void shouldKeepALeavingLeaderThatNobodyCanFollow() {
+    void shouldKeepALeavingLeaderWithoutASuccessor() {
         BrokerRegistration one = leaving(broker(1, 10, 10));
         DeadProcesses none = new DeadProcesses();
         assertTrue(LeaderSelector.afterLeaderLeaves(ALL_IN_SYNC, brokers(one, leaving(broker(2, 20, 20))), none)
@@ -131,7 +130,7 @@ class LeaderSelectorTest {
                 .isEmpty());
     }
 
-    // What one broker sees alone may be its own network.
+    // A single witness may be seeing its own network failure.
     @Test
     void shouldKeepALeaderThatOneWitnessAloneFindsDead() {
         BrokerRegistration[] all = {broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30)};
@@ -149,7 +148,7 @@ class LeaderSelectorTest {
         assertEquals(B, early(two, dead(A, C, B), all).orElseThrow().leader());
     }
 
-    // The evidence is about an earlier life of the leader, or about another process.
+    // The report concerns an earlier incarnation or another process.
     @Test
     void shouldKeepALeaderWhoseEarlierIncarnationIsDead() {
         BrokerRegistration[] all = {broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30)};
@@ -157,9 +156,9 @@ class LeaderSelectorTest {
         assertTrue(early(ALL_IN_SYNC, dead(B, A, C), all).isEmpty());
     }
 
-    // Never to a member that restarted, leaves or is not in the ISR: they wait for the end of the registration.
+    // Other candidates must wait until the leader's registration expires.
     @Test
-    void shouldElectNobodyEarlyButALivingMemberOfTheIsr() {
+    void shouldElectEarlyOnlyALiveMemberOfTheIsr() {
         PartitionState alone = state(A, List.of(A), List.of(B, C));
         BrokerRegistration[] all = {broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30)};
         assertTrue(early(alone, dead(A, B, C), all).isEmpty());
@@ -183,15 +182,15 @@ class LeaderSelectorTest {
         assertEquals(List.of(A, B), next.elr());
     }
 
-    // Whoever joins an ISR after it was found dead has fetched, so it lives; another life of it proves nothing.
+    // Rejoining the ISR disproves the report, but only for the same incarnation.
     @Test
     void shouldForgetTheDeathOfAProcessThatJoinsAnIsr() {
         DeadProcesses dead = dead(A, B, C);
         PartitionState without = state(B, List.of(B, C), List.of());
-        dead.onRecord(without, without.withIsr(List.of(B, C, new Replica(1, 11)), List.of()));
+        dead.onStateChanged(without, without.withIsr(List.of(B, C, new Replica(1, 11)), List.of()));
         assertTrue(dead.isProven(ALL_IN_SYNC));
 
-        dead.onRecord(without, without.withIsr(List.of(B, C, A), List.of()));
+        dead.onStateChanged(without, without.withIsr(List.of(B, C, A), List.of()));
         assertFalse(dead.isProven(ALL_IN_SYNC));
     }
 
@@ -206,7 +205,7 @@ class LeaderSelectorTest {
         return LeaderSelector.afterProcessDeath(state, brokers(registered), dead);
     }
 
-    // RP-26: the leader restarted before anybody noticed: its old epoch ends although it is registered again.
+    // RP-26: an undetected restart still ends the leader's epoch.
     @Test
     void shouldElectWhenLeaderRestarted() {
         PartitionState next = elected(ALL_IN_SYNC, broker(1, 11, 11), broker(2, 20, 20), broker(3, 30, 30));
@@ -242,14 +241,14 @@ class LeaderSelectorTest {
         assertEquals(new Replica(2, 21), elected(ALL_IN_SYNC, broker(2, 21, 20)).leader());
     }
 
-    // I-12: after a power failure nobody may lead: an un-synced tail may be missing.
+    // I-12: every replica may have lost an unflushed tail.
     @Test
-    void shouldElectNobodyAfterPowerFailureOfAll() {
+    void shouldNotElectAfterPowerFailureOfAll() {
         assertTrue(select(ALL_IN_SYNC, broker(1, 11, 11), broker(2, 21, 21), broker(3, 31, 31))
                 .isEmpty());
     }
 
-    // An entry from the future is none of this broker's: the store was restored, or the list is old.
+    // This happens with a restored store or a stale broker list.
     @Test
     void shouldNotElectWhenEntryIsNewerThanRegistration() {
         assertTrue(select(ALL_IN_SYNC, broker(2, 19, 1)).isEmpty());
@@ -355,7 +354,7 @@ class LeaderSelectorTest {
         if (after.isEmpty() && !LeaderSelector.isAlive(before.leader(), brokers)) {
             List<Replica> members = new ArrayList<>(before.isr());
             members.addAll(before.elr());
-            members.forEach(member -> assertTrue(!isElectable(member, brokers), "nobody was elected: " + before));
+            members.forEach(member -> assertTrue(!isElectable(member, brokers), "no leader was elected: " + before));
         }
         return after.isPresent();
     }

@@ -55,9 +55,8 @@ class PartitionReassignmentTest {
         return some;
     }
 
-    // Start: everything stays as it is, but for the note of where it goes.
     @Test
-    void shouldNoteTheTargetAndKeepTheAssignment() {
+    void shouldRecordTheTargetAndKeepTheAssignment() {
         PartitionState next = started(WHOLE, 4, 2, 5);
 
         assertEquals(List.of(1, 2, 3), next.assignment());
@@ -90,7 +89,7 @@ class PartitionReassignmentTest {
         assertEquals(List.of(), done.target());
     }
 
-    // A target that is gone, restarted, leaving or proven dead is none of the ISR, whatever the record says.
+    // A target that is unregistered, restarted, leaving or confirmed dead is not ready, even if it is in the ISR.
     @Test
     void shouldNotSwitchToATargetThatDoesNotRun() {
         PartitionState ready = inSync(started(WHOLE, 4, 5, 6), A, B, C, D, E, F);
@@ -106,8 +105,7 @@ class PartitionReassignmentTest {
         assertTrue(PartitionReassignment.completed(ready, dead.without(ALL)).isEmpty());
     }
 
-    // The leader stays when it is one of those that stay. Its epoch is a new one: a fetch of those that go, which was
-    // sent before, says nothing of what they have once they deleted it.
+    // The epoch is bumped to invalidate in-flight fetches from the removed replicas.
     @Test
     void shouldKeepTheLeaderThatStays() {
         PartitionState ready = inSync(started(WHOLE, 4, 1), A, B, C, D);
@@ -128,7 +126,7 @@ class PartitionReassignmentTest {
         assertEquals(WHOLE.isr(), next.isr());
     }
 
-    // C-04: the order of before comes back, too.
+    // C-04: the original order is restored too.
     @Test
     void shouldRestoreTheReplicasWhenCancelled() {
         PartitionState half = inSync(started(WHOLE, 3, 5, 4), A, B, C, D);
@@ -138,7 +136,7 @@ class PartitionReassignmentTest {
         assertEquals(List.of(1, 2, 3), next.assignment());
         assertEquals(List.of(A, B, C), next.isr());
         assertEquals(A, next.leader());
-        // CP-09: what the added ones fetched before counts no more.
+        // CP-09: earlier fetches by the added replicas no longer count.
         assertEquals(half.leaderEpoch() + 1, next.leaderEpoch());
         assertEquals(List.of(), next.target());
         assertEquals(List.of(), next.adding());
@@ -172,7 +170,7 @@ class PartitionReassignmentTest {
         assertNull(PartitionReassignment.start("t-0", one, List.of(6), ALL).next());
     }
 
-    // CP-08: another target replaces the one under way; what only the old one had is dropped.
+    // CP-08: replicas that only the old target needed are dropped.
     @Test
     void shouldReplaceTheTargetOfAMoveInFlight() {
         PartitionState half = inSync(started(WHOLE, 4, 5, 6), A, B, C, D);
@@ -184,13 +182,13 @@ class PartitionReassignmentTest {
         assertEquals(List.of(A, B, C), next.isr());
     }
 
-    // CP-08: a bad request is refused, and says why; one for what is so already changes nothing.
+    // CP-08: invalid requests are rejected with a reason, and redundant ones change nothing.
     @Test
     void shouldRejectBadRequests() {
         assertMessage("a partition needs a replica: partition=t-0", List.of());
         assertMessage("a broker is named twice: partition=t-0, replicas=[4, 4]", List.of(4, 4));
         assertMessage("a new replica needs a running broker: partition=t-0, replicas=[1, 9], broker=9", List.of(1, 9));
-        assertMessage("the replicas are there or on their way already: partition=t-0", List.of(1, 2, 3));
+        assertMessage("the partition already has this assignment or target: partition=t-0", List.of(1, 2, 3));
         PartitionDecision again = PartitionReassignment.start("t-0", started(WHOLE, 4, 5, 6), List.of(4, 5, 6), ALL);
         assertEquals(PartitionResult.Outcome.NO_CHANGE, again.outcome());
         assertEquals(
@@ -199,13 +197,13 @@ class PartitionReassignmentTest {
     }
 
     private static void assertMessage(String begin, List<Integer> target) {
-        PartitionDecision ruling = PartitionReassignment.start("t-0", WHOLE, target, ALL);
-        assertNull(ruling.next());
-        assertTrue(ruling.message().startsWith(begin), ruling.message());
+        PartitionDecision decision = PartitionReassignment.start("t-0", WHOLE, target, ALL);
+        assertNull(decision.next());
+        assertTrue(decision.message().startsWith(begin), decision.message());
     }
 
-    // C-04, I-14: whatever comes in whatever order, the assignment only changes from one whole set to another, the ISR
-    // is never taken below its minimum by a move, and what was in the record of before is restored by a cancel.
+    // C-04, I-14: the assignment changes atomically, the ISR never falls below its minimum because of a move, and a
+    // cancellation restores the original replicas.
     @Test
     void shouldKeepTheRulesInAnyOrderOfEvents() {
         Seeds.forEach("PartitionReassignmentTest", 500, random -> {
@@ -244,8 +242,8 @@ class PartitionReassignmentTest {
         });
     }
 
-    private static PartitionState orSame(PartitionDecision ruling, PartitionState state) {
-        PartitionState next = ruling.next();
+    private static PartitionState orSame(PartitionDecision decision, PartitionState state) {
+        PartitionState next = decision.next();
         return next == null ? state : next;
     }
 

@@ -41,8 +41,8 @@ class PreferredLeaderBalanceTest {
 
     private Map<PartitionId, PartitionState> secondLook(
             Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> living) {
-        assertEquals(Map.of(), balance.look(states, living), "the first look knows no broker");
-        return balance.look(states, living);
+        assertEquals(Map.of(), balance.plan(states, living), "no broker is stable at the first check");
+        return balance.plan(states, living);
     }
 
     // L-10: leadership goes back, in the next epoch, with the ISR as it is.
@@ -63,56 +63,56 @@ class PreferredLeaderBalanceTest {
         assertEquals(Map.of(), secondLook(led(1, 10, AWAY), ALL));
     }
 
-    // CP-11 a: the preferred leader is not in the ISR, or only in an earlier life.
+    // CP-11 a: the preferred leader's current incarnation is not in the ISR.
     @Test
     void shouldNotMoveToAReplicaThatIsNotInSync() {
         assertEquals(Map.of(), secondLook(led(5, 10, state(B, List.of(B, C), List.of())), ALL));
         PartitionState earlier = state(B, List.of(new Replica(1, 9), B, C), List.of());
-        assertEquals(Map.of(), balance.look(led(5, 10, earlier), ALL));
+        assertEquals(Map.of(), balance.plan(led(5, 10, earlier), ALL));
     }
 
-    // CP-11 b: it is about to leave. CP-11 c: its disk failed, so that it gave up its registration.
+    // CP-11 b: it is shutting down. CP-11 c: it deregistered after a disk failure.
     @Test
     void shouldNotMoveToABrokerThatDoesNotRun() {
         assertEquals(
                 Map.of(),
                 secondLook(
                         led(5, 10, AWAY), brokers(leaving(broker(1, 10, 10)), broker(2, 20, 20), broker(3, 30, 30))));
-        assertEquals(Map.of(), balance.look(led(5, 10, AWAY), brokers(broker(2, 20, 20), broker(3, 30, 30))));
+        assertEquals(Map.of(), balance.plan(led(5, 10, AWAY), brokers(broker(2, 20, 20), broker(3, 30, 30))));
     }
 
-    // CP-11 d: it comes and goes; each life is seen once.
+    // CP-11 d: each check sees a different incarnation.
     @Test
     void shouldNotMoveToABrokerThatFlaps() {
-        for (int life = 10; life < 20; life++) {
-            Replica one = new Replica(1, life);
+        for (int incarnation = 10; incarnation < 20; incarnation++) {
+            Replica one = new Replica(1, incarnation);
             PartitionState away = state(B, List.of(one, B, C), List.of());
             assertEquals(
                     Map.of(),
-                    balance.look(
-                            led(5, 10, away), brokers(broker(1, life, life), broker(2, 20, 20), broker(3, 30, 30))));
+                    balance.plan(
+                            led(5, 10, away),
+                            brokers(broker(1, incarnation, incarnation), broker(2, 20, 20), broker(3, 30, 30))));
         }
     }
 
-    // CP-11 e: a reassignment is under way.
+    // CP-11 e.
     @Test
     void shouldNotMoveWhatIsBeingReassigned() {
         PartitionState moving = AWAY.withReplicas(AWAY.assignment(), List.of(1, 2, 4), AWAY.leader());
         assertEquals(Map.of(), secondLook(led(5, 10, moving), ALL));
     }
 
-    // A look moves a limited number; the rest comes with the next ones.
     @Test
-    void shouldLimitTheMovesOfOneLook() {
+    void shouldLimitTheMovesOfOneCheck() {
         int many = PreferredLeaderBalance.MOVES_MAX + 10;
         assertEquals(
                 PreferredLeaderBalance.MOVES_MAX,
                 secondLook(led(many, many, AWAY), ALL).size());
-        assertEquals(10, balance.look(led(10, 10, AWAY), ALL).size());
+        assertEquals(10, balance.plan(led(10, 10, AWAY), ALL).size());
     }
 
     @Test
-    void shouldLookOncePerInterval() {
+    void shouldCheckOncePerInterval() {
         long nowNs = Long.MAX_VALUE - 30 * SECOND_NS;
         assertTrue(balance.isDue(nowNs));
         assertFalse(balance.isDue(nowNs + 59 * SECOND_NS));
@@ -121,7 +121,7 @@ class PreferredLeaderBalanceTest {
     }
 
     @Test
-    void shouldNotLookWhenSwitchedOff() {
+    void shouldNotCheckWhenSwitchedOff() {
         assertFalse(new PreferredLeaderBalance(new ControllerSettings(false, 10, SECOND_NS, 0)).isDue(0));
     }
 }

@@ -11,14 +11,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Remembers what a controller decided. */
+/** Records a controller's output. */
 final class RecordedControl implements ControllerDecisions {
-    /** A wanted write. */
     record Write(PartitionId id, StateVersion expected, PartitionState state) {}
 
-    /** A wanted topic. */
     record Creation(long requestId, TopicState topic, int firstPartition, List<PartitionState> states) {
-        /** Its partitions' records as they are stored under one version. */
         List<VersionedState> stored(StateVersion version) {
             return states.stream()
                     .map(state -> new VersionedState(state, version))
@@ -37,7 +34,7 @@ final class RecordedControl implements ControllerDecisions {
     final List<TopicState> publishedTopics = new ArrayList<>();
     final List<TopicState> publishedDeletions = new ArrayList<>();
     final Map<Long, AdminResult> replies = new TreeMap<>();
-    /** Who was asked where its log ends, the last time. */
+    /** The replicas whose log ends were requested. */
     final Set<Replica> asked = new LinkedHashSet<>();
 
     @Override
@@ -78,7 +75,7 @@ final class RecordedControl implements ControllerDecisions {
     @Override
     public void reply(long requestId, AdminResult result) {
         if (replies.put(requestId, result) != null) {
-            throw new AssertionError("a request was answered twice: requestId=" + requestId);
+            throw new AssertionError("a request got two replies: requestId=" + requestId);
         }
     }
 
@@ -96,7 +93,7 @@ final class RecordedControl implements ControllerDecisions {
     AdminResult reply(long requestId) {
         AdminResult result = replies.get(requestId);
         if (result == null) {
-            throw new AssertionError("no answer: requestId=" + requestId);
+            throw new AssertionError("no reply: requestId=" + requestId);
         }
         return result;
     }

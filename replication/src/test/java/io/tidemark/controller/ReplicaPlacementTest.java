@@ -17,7 +17,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** Where replicas go, and who takes over what. */
 class ReplicaPlacementTest {
     private static List<BrokerRegistration> brokers(int count, int racks) {
         List<BrokerRegistration> brokers = new ArrayList<>();
@@ -27,7 +26,6 @@ class ReplicaPlacementTest {
         return brokers;
     }
 
-    // The seeds' rule, word for word.
     @Test
     void shouldPlaceByPosition() {
         assertEquals(
@@ -92,7 +90,7 @@ class ReplicaPlacementTest {
         }
     }
 
-    // CP-16 as it stands there: 12 partitions, replication factor 3, four brokers of which one is down.
+    // CP-16: 12 partitions, replication factor 3, and one of four brokers down.
     @Test
     void shouldSpreadTotalLoadOfTwelvePartitions() {
         for (long seed = 1; seed <= 50; seed++) {

@@ -15,7 +15,6 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a controller decides about the configuration of topics. */
 class TopicAlterationTest {
     private static final UUID ID = new UUID(1, 2);
     private static final TopicState TOPIC = new TopicState("t", ID, 2, 3, 2, Durability.REPLICATED);
@@ -46,10 +45,10 @@ class TopicAlterationTest {
         return new AlterTopic("t", Map.of(name, value));
     }
 
-    // Each record begins a new epoch under the same leader, since fetches of before say nothing of the disks. It says
-    // FSYNCED only when its leader finds that all is forced, which is not written again here.
+    // Each partition gets a new leader epoch, because earlier fetches did not imply an fsync. Only its leader completes
+    // the change to FSYNCED.
     @Test
-    void shouldLeadEachRecordToTheOtherDurability() {
+    void shouldChangeTheDurabilityOfEachPartition() {
         ControllerCore core = started(TOPIC);
         core.admin(1, set("durability", "fsynced"));
         assertEquals(Durability.FSYNCED, out.creations.get(0).topic().durability());
@@ -71,7 +70,7 @@ class TopicAlterationTest {
         assertEquals(WHOLE.leaderEpoch() + 2, out.writes.get(2).state().leaderEpoch());
     }
 
-    // Who may follow a dead leader depends on the durability: it is not changed before there is another leader.
+    // Durability determines which replicas can replace a dead leader.
     @Test
     void shouldNotChangeTheDurabilityOfAPartitionWithoutALeader() {
         ControllerCore core = started(TOPIC);
@@ -84,14 +83,14 @@ class TopicAlterationTest {
         assertEquals(Durability.FSYNCING, out.writes.get(0).state().durability());
     }
 
-    // The name of the way there is no wish.
+    // The transitional FSYNCING value cannot be requested.
     @Test
-    void shouldRejectADurabilityThatIsNone() {
+    void shouldRejectAnUnknownDurability() {
         ControllerCore core = started(TOPIC);
         core.admin(1, set("durability", "FSYNCING"));
         assertEquals(
                 new AdminResult.Rejected(
-                        "unknown durability: topic=t, durability=FSYNCING; known are" + " [REPLICATED, FSYNCED]"),
+                        "unknown durability: topic=t, durability=FSYNCING; expected one of" + " [REPLICATED, FSYNCED]"),
                 out.reply(1));
     }
 
@@ -135,7 +134,7 @@ class TopicAlterationTest {
         assertEquals(2, out.writes.size());
     }
 
-    // Raised above what is in sync: who was eligible stays so.
+    // The new minimum exceeds the ISR size.
     @Test
     void shouldKeepTheElrWhenTheMinimumIsRaised() {
         assertEquals(List.of(TWO), ALONE.withMinIsr(3).elr());
@@ -150,7 +149,6 @@ class TopicAlterationTest {
         out.writes.forEach(write -> assertEquals(3, write.state().minIsr()));
     }
 
-    // A write that lost against the leader's is decided anew, on the record as it is then.
     @Test
     void shouldWriteTheMinimumAgainWhenTheLeaderWasFaster() {
         ControllerCore core = started(TOPIC);
@@ -163,14 +161,14 @@ class TopicAlterationTest {
     }
 
     @Test
-    void shouldRejectWhatCannotBe() {
+    void shouldRejectInvalidSettings() {
         ControllerCore core = started(TOPIC);
         assertRejected(core, 1, set("min.isr", "4"), "min.isr='4'; choose 1 to 3");
         assertRejected(core, 2, set("min.isr", ""), "min.isr=''");
         assertRejected(core, 3, set("min.isr", "many"), "min.isr='many'");
         assertRejected(core, 4, set("retention.ms", "-2"), "retention.ms=-2; choose 0 to");
         assertRejected(core, 5, set("retention.bytes", "1.5"), "retention.bytes=1.5, topic=t");
-        assertRejected(core, 6, set("colour", "1"), "setting=colour; known are [durability, min.isr, retention.");
+        assertRejected(core, 6, set("colour", "1"), "setting=colour; expected one of [durability, min.isr, retention.");
         core.admin(7, set("min.isr", "2"));
         assertTrue(out.reply(7) instanceof AdminResult.NoChange, out.reply(7).toString());
         core.admin(8, new AlterTopic("absent", Map.of("min.isr", "1")));
@@ -180,8 +178,8 @@ class TopicAlterationTest {
         assertTrue(out.reply(10) instanceof AdminResult.Busy, out.reply(10).toString());
     }
 
-    private void assertRejected(ControllerCore core, long requestId, AlterTopic wish, String part) {
-        core.admin(requestId, wish);
+    private void assertRejected(ControllerCore core, long requestId, AlterTopic request, String part) {
+        core.admin(requestId, request);
         String message = ((AdminResult.Rejected) out.reply(requestId)).message();
         assertTrue(message.contains(part), message);
         assertEquals(List.of(), out.creations);

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What is refused, and in which words. */
+/** Validation of topic requests, and its messages. */
 class TopicCreationTest {
     private static List<BrokerRegistration> running(int count) {
         List<BrokerRegistration> brokers = new ArrayList<>();
@@ -44,7 +44,8 @@ class TopicCreationTest {
                 "invalid topic name: topic='' is empty; choose 1 to 249 letters, digits, '.', '_' or '-'",
                 request("", 1, 1, 1),
                 3);
-        assertRejected("invalid topic name: topic=..; '.' and '..' are names of folders", request("..", 1, 1, 1), 3);
+        assertRejected(
+                "invalid topic name: topic=..; '.' and '..' are reserved directory names", request("..", 1, 1, 1), 3);
         assertRejected(
                 "invalid topic name: topic=a/b, position=1, character=U+002F; use letters a-z and A-Z, digits, '.', '_'"
                         + " and '-'",
@@ -74,15 +75,17 @@ class TopicCreationTest {
                 3);
         assertRejected(
                 "invalid minimum of in-sync replicas: topic=t, minIsr=-7; choose 1 or more", request("t", 1, 1, -7), 3);
-        assertTrue(TopicCreation.rejection(request("t", 10_000, 3, 3), running(3)).isEmpty());
+        assertTrue(
+                TopicCreation.rejection(request("t", 10_000, 3, 3), running(3)).isEmpty());
     }
 
     @Test
     void shouldKeepTheDurabilityThatIsAskedFor() {
-        CreateTopic wish = new CreateTopic("t", 1, 1, 1, Durability.FSYNCED);
-        assertTrue(TopicCreation.rejection(wish, running(3)).isEmpty());
+        CreateTopic request = new CreateTopic("t", 1, 1, 1, Durability.FSYNCED);
+        assertTrue(TopicCreation.rejection(request, running(3)).isEmpty());
         assertEquals(
-                Durability.FSYNCED, TopicCreation.topic(wish, new UUID(1, 2), 3).durability());
+                Durability.FSYNCED,
+                TopicCreation.topic(request, new UUID(1, 2), 3).durability());
     }
 
     @Test
@@ -95,10 +98,10 @@ class TopicCreationTest {
     }
 
     @Test
-    void shouldRejectAssignmentsThatCannotBe() {
+    void shouldRejectInvalidAssignments() {
         assertRejected(
-                "the assignment has another number of partitions: topic=t, assigned=1, wanted=2; give brokers for each"
-                        + " new partition",
+                "the assignment has the wrong number of partitions: topic=t, assigned=1, wanted=2; "
+                        + "give brokers for each" + " new partition",
                 assigned(2, List.of(List.of(1))),
                 3);
         assertRejected(
@@ -129,7 +132,8 @@ class TopicCreationTest {
 
         assertEquals(
                 Optional.of("invalid number of partitions: topic=t, partitions=10001; choose at most 10000"),
-                TopicCreation.rejection(new AddPartitions("t", 10_001, Placement.SPREAD, List.of()), topic, running(3)));
+                TopicCreation.rejection(
+                        new AddPartitions("t", 10_001, Placement.SPREAD, List.of()), topic, running(3)));
         assertEquals(
                 Optional.of("too few brokers for the replication factor: topic=t, replicationFactor=2,"
                         + " runningBrokers=[1]; start 1 more broker, or create the topic with replicationFactor<=1"),

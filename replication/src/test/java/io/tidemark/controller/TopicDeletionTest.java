@@ -15,7 +15,6 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a controller decides about deletions. */
 class TopicDeletionTest {
     private static final UUID ID = new UUID(1, 2);
     private static final TopicState TOPIC = new TopicState("t", ID, 1, 2, 1, Durability.REPLICATED);
@@ -56,9 +55,9 @@ class TopicDeletionTest {
         assertTrue(!out.creations.get(0).topic().topicId().equals(ID));
     }
 
-    // CP-02: late news of a deleted topic bring neither it nor a decision about it back.
+    // CP-02.
     @Test
-    void shouldPassOverLateNewsOfADeletedTopic() {
+    void shouldIgnoreLateUpdatesOfADeletedTopic() {
         ControllerCore core = started(true);
         core.admin(1, any("t"));
         core.onTopicDeleted(1);
@@ -76,7 +75,7 @@ class TopicDeletionTest {
         assertTrue(out.reply(2) instanceof AdminResult.Unknown, out.reply(2).toString());
     }
 
-    // CP-06: what comes while the deletion is under way is told to wait, a second deletion too.
+    // CP-06: concurrent changes, including a second deletion, get Busy.
     @Test
     void shouldTellOtherChangesToWaitDuringADeletion() {
         ControllerCore core = started(true);
@@ -99,13 +98,13 @@ class TopicDeletionTest {
         ControllerCore core = started(false);
         core.admin(1, any("t"));
         assertEquals(
-                new AdminResult.Rejected("topics are not deleted in this cluster: topic=t, delete.topic.enable=false;"
+                new AdminResult.Rejected("topic deletion is disabled: topic=t, delete.topic.enable=false;"
                         + " set delete.topic.enable=true on the brokers to allow it"),
                 out.reply(1));
         assertTrue(out.deletions.isEmpty());
     }
 
-    // A topic that was made anew under the name is spared.
+    // A recreated topic with the same name is kept.
     @Test
     void shouldDeleteOnlyTheTopicOfTheWantedId() {
         ControllerCore core = started(true);
@@ -116,7 +115,6 @@ class TopicDeletionTest {
         assertEquals(Map.of(2L, TOPIC), out.deletions);
     }
 
-    // What the store cannot take is answered, and the topic lives on.
     @Test
     void shouldKeepTheTopicWhenItsDeletionIsNotStored() {
         ControllerCore core = started(true);

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** When a topic allows that a replica leads that may lack records: ISR=[1], R=3, minIsr=2, wait 10 s. */
+/** Unclean elections with ISR=[1], R=3, minIsr=2 and a wait of 10 s. */
 class UncleanElectionTest {
     private static final long SECOND_NS = 1_000_000_000L;
     private static final Replica A = new Replica(1, 10);
@@ -48,7 +48,7 @@ class UncleanElectionTest {
         core.tick(0);
     }
 
-    // I-17: the only member of the ISR is gone. It has ten seconds to come back; then 2 leads, and the loss is noted.
+    // I-17: the only ISR member fails. After 10 s broker 2 leads and a loss is declared.
     @Test
     void shouldElectWhoMayLackRecordsWhenTheWaitIsOver() {
         start(RATHER, ALONE, broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30));
@@ -71,7 +71,7 @@ class UncleanElectionTest {
         assertEquals(1, out.writes.size());
     }
 
-    // H16: the default. Nobody is ever elected who may lack something.
+    // The default must not lose data silently by electing the first replica that returns.
     @Test
     void shouldStayOfflineForEverWhenTheTopicDoesNotAllowLoss() {
         start(NEVER, ALONE, broker(2, 20, 20), broker(3, 30, 30));
@@ -113,8 +113,7 @@ class UncleanElectionTest {
         assertEquals(RecordLoss.NONE, out.lastState().loss());
     }
 
-    // I-12: everybody who should have everything is back and may have lost something. Nobody better can come: no wait,
-    // and who was in the ISR comes before others.
+    // I-12: no better candidate can appear, so there is no wait. Former ISR members are preferred.
     @Test
     void shouldSettleAtOnceWhenAllMembersAreBackAndNoneIsIntact() {
         start(RATHER, WITH_ELR, broker(2, 20, 20), broker(3, 31, 31));
@@ -128,8 +127,8 @@ class UncleanElectionTest {
         assertEquals(new RecordLoss(5, -1), out.lastState().loss());
     }
 
-    // I-12, the default: all members lost their power at once. When all are back and have told, the one with the most
-    // leads, though not the first of the assignment, and the loss is noted. No wait, no operator.
+    // I-12, default settings: once all members are back and have reported, the most complete log wins and a loss is
+    // declared.
     @Test
     void shouldElectTheFarthestLogWhenAllMembersLostTheirPower() {
         PartitionState all = Fixtures.state(A, List.of(A, B, C), List.of());
@@ -152,9 +151,9 @@ class UncleanElectionTest {
         assertEquals(1, out.writes.size());
     }
 
-    // One of them has another disk, or an older copy of its folder: it may lack anything. An operator has to decide.
+    // A replaced disk or restored directory may lack any record, so an operator must decide.
     @Test
-    void shouldElectNobodyByItselfWhenADiskWasReplaced() {
+    void shouldNotElectAutomaticallyWhenADiskWasReplaced() {
         PartitionState all = Fixtures.state(A, List.of(A, B), List.of());
         start(NEVER, all, broker(1, 11, 11, 1), broker(2, 21, 21, 21));
         core.onLogEnd(P0, new Replica(1, 11), new LogEnd(4, 90));
@@ -166,7 +165,7 @@ class UncleanElectionTest {
         assertEquals(new Replica(1, 11), out.lastState().leader());
     }
 
-    // An operator's election waits until the replicas that run have told, and no longer than the wait.
+    // The election waits for the running replicas to report, up to the timeout.
     @Test
     void shouldElectTheFarthestLogForAnOperator() {
         start(NEVER, ALONE, broker(2, 20, 20), broker(3, 30, 30));
@@ -178,7 +177,7 @@ class UncleanElectionTest {
     }
 
     @Test
-    void shouldNotWaitForeverForAReplicaThatDoesNotTell() {
+    void shouldNotWaitForeverForAReplicaThatDoesNotReport() {
         start(NEVER, ALONE, broker(2, 20, 20), broker(3, 30, 30));
         core.admin(1, elect());
         core.onLogEnd(P0, C, new LogEnd(4, 11));
@@ -190,15 +189,14 @@ class UncleanElectionTest {
         assertEquals(C, out.lastState().leader());
     }
 
-    // D-04: the only member of the ISR leads, and its log is damaged. Nobody else surely has everything, so only an
-    // operator can have another one lead; the leader does not have to be stopped for that.
+    // D-04: the only ISR member leads with a corrupt log. An operator can replace it without stopping it.
     @Test
     void shouldReplaceALeaderWhoseLogIsCorruptForAnOperator() {
         start(RATHER, ALONE, broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30));
         core.tick(60 * SECOND_NS);
         assertTrue(out.writes.isEmpty());
         core.admin(1, elect());
-        assertEquals(Set.of(A), out.asked, "nobody else matters if the leader can lead");
+        assertEquals(Set.of(A), out.asked, "only a usable leader is queried");
 
         core.onLogEnd(P0, A, LogEnd.DAMAGED);
         core.onLogEnd(P0, B, new LogEnd(4, 10));
@@ -223,9 +221,9 @@ class UncleanElectionTest {
         assertTrue(out.writes.isEmpty());
     }
 
-    // Both members lost their power, and the log of one is damaged besides: it may have had more than the other.
+    // Both members lost their power, and the log of one is also corrupt: it may have had more than the other.
     @Test
-    void shouldElectNobodyByItselfWhenALogIsCorrupt() {
+    void shouldNotElectAutomaticallyWhenALogIsCorrupt() {
         PartitionState both = Fixtures.state(A, List.of(A, B), List.of());
         start(NEVER, both, broker(1, 11, 11, 1), broker(2, 21, 21, 1));
         core.onLogEnd(P0, new Replica(1, 11), LogEnd.DAMAGED);
@@ -242,7 +240,6 @@ class UncleanElectionTest {
                 PartitionChanges.Kind.ELECT_UNCLEAN, List.of(new PartitionChanges.Target("t", 0, List.of())));
     }
 
-    // A member that is only leaving is one that comes back.
     @Test
     void shouldWaitForAMemberThatLeaves() {
         start(RATHER, WITH_ELR, broker(2, 20, 20), leaving(broker(3, 30, 30)), leaving(broker(1, 12, 12)));
@@ -279,7 +276,6 @@ class UncleanElectionTest {
         assertEquals(1, out.writes.size());
     }
 
-    // A conflict with another writer: the decision is made again on the record as it is then.
     @Test
     void shouldDecideAgainAfterAConflict() {
         start(RATHER, ALONE, broker(2, 20, 20));
@@ -293,10 +289,9 @@ class UncleanElectionTest {
         assertEquals(V2, out.writes.get(1).expected());
     }
 
-    // Early fail-over, negative: links with the leader were reset and its port is refused, but its registration stands.
-    // Nobody is in the ISR beside it, so nobody is elected, however long that lasts.
+    // The leader is confirmed dead but still registered, and the ISR has no other member.
     @Test
-    void shouldElectNobodyOnEvidenceAloneWhenTheLeaderIsAloneInTheIsr() {
+    void shouldNotElectOnEvidenceAloneWhenTheLeaderIsAloneInTheIsr() {
         start(RATHER, ALONE, broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30));
         core.onProcessDead(A, List.of(B, C));
         for (int i = 0; i < 60; i++) {
@@ -318,11 +313,12 @@ class UncleanElectionTest {
     }
 
     @Test
-    void shouldRejectWhatIsNoModelValue() {
+    void shouldRejectANonBooleanValue() {
         start(NEVER, ALONE, broker(1, 10, 10));
         core.admin(1, new AlterTopic("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "yes")));
         assertEquals(
-                new AdminResult.Rejected("a setting must be true or false: unclean.leader.election.enable=yes, topic=t"),
+                new AdminResult.Rejected(
+                        "a setting must be true or false: unclean.leader.election.enable=yes, topic=t"),
                 out.reply(1));
     }
 }

@@ -36,10 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Garbage of a leader that answers fetches, as the JVM counts it for the thread: none in steady state. The log, the
- * leader's decisions and both services are the production's; the connections only count.
- */
+/** Checks that serving fetches allocates nothing in steady state. Only the connections are fakes. */
 class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     private static final int ROUNDS = 50_000;
     /** Any object is 16 bytes at least; what is left are the log's indexes, which grow now and then. */
@@ -80,12 +77,12 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
 
         @Override
         public void send(DirectBuffer header, int index, int length) {
-            throw new AssertionError("an answer without data");
+            throw new AssertionError("a reply without data");
         }
 
         @Override
         public void send(DirectBuffer header, int index, int length, DirectBuffer payload, int from, int size) {
-            throw new AssertionError("a copied answer");
+            throw new AssertionError("a copied reply");
         }
 
         @Override
@@ -164,7 +161,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     // A record wakes the follower's parked fetch, and the next one of the follower commits it: that wakes the parked
     // read of a consumer.
     @Test
-    void shouldAnswerParkedFetchesWithoutGarbage() {
+    void shouldReplyToParkedFetchesWithoutGarbage() {
         Replica self = new Replica(1, 1);
         List<Replica> both = List.of(self, new Replica(FOLLOWER, 1));
         PartitionLeader leader = new PartitionLeader(ID, self, LagLimit.ofTime(Long.MAX_VALUE / 4), this);
@@ -246,12 +243,12 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
 
     @Override
     public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
-        throw new AssertionError("nobody lags: " + proposed);
+        throw new AssertionError("unexpected proposal: " + proposed);
     }
 
     @Override
     public void highWatermarkAdvanced(long highWatermark) {
-        fetches.onNews(partition);
+        fetches.onOffsetUpdate(partition);
         consumes.onHighWatermark(partition);
     }
 
@@ -261,7 +258,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     }
 
     @Override
-    public boolean onDamage(ServedPartition damaged, CorruptLogException cause) {
+    public boolean onCorruption(ServedPartition corrupt, CorruptLogException cause) {
         throw new AssertionError(cause);
     }
 

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A map without garbage against one with. */
+/** Compares PartitionMap with a HashMap. */
 class PartitionMapTest {
     private static final int STEPS = 50_000;
 

@@ -1,4 +1,4 @@
-/** Tests of what fetches and reads are kept in. */
+/** Tests of the fetch path's data structures and allocation. */
 @NullMarked
 package io.tidemark.fetch;
 

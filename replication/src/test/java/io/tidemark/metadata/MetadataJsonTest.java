@@ -24,7 +24,6 @@ import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** What is written can be read by people and by us; what is wrong is named. */
 class MetadataJsonTest {
     private static final String KEY = "/brokers/topics/t/x/partitions/0/state";
     private static final PartitionState STATE = new PartitionState(
@@ -46,7 +45,7 @@ class MetadataJsonTest {
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
             + "\"minIsr\":2,\"durability\":\"REPLICATED\",\"controllerEpoch\":7}";
 
-    // The stored form is a promise to later versions.
+    // Later versions depend on this format.
     @Test
     void shouldKeepTheStoredForm() {
         assertEquals(STATE_JSON, text(MetadataJson.encode(STATE)));
@@ -64,7 +63,7 @@ class MetadataJsonTest {
         assertEquals("42", text(MetadataJson.encodeNumber(42)));
     }
 
-    // What is only there when it differs from the ordinary.
+    // These fields are written only when they differ from their defaults.
     @Test
     void shouldKeepTheStoredFormOfLossesAndSettings() {
         PartitionState lost = STATE.withUncleanLeader(new Replica(3, 30));
@@ -125,7 +124,7 @@ class MetadataJsonTest {
             @ForAll @Size(max = 20) String text,
             @ForAll @IntRange(min = 1, max = 65_535) int port,
             @ForAll @LongRange(min = 0) long incarnation) {
-        // A lone half of a surrogate pair is no text, and is not kept in UTF-8.
+        // UTF-8 cannot represent an unpaired surrogate.
         String valid = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
         BrokerRegistration broker = new BrokerRegistration(
                 port,
@@ -180,8 +179,8 @@ class MetadataJsonTest {
         assertBad(
                 "expected one of [REPLICATED, FSYNCING, FSYNCED]: field=durability, value=NONE",
                 STATE_JSON.replace("REPLICATED", "NONE"));
-        assertBad("expected a text: field=durability, value=1", STATE_JSON.replace("\"REPLICATED\"", "1"));
-        assertBad("expected ids of brokers: field=assignment, value=-1", STATE_JSON.replace("[1,2,3]", "[1,2,-1]"));
+        assertBad("expected a string: field=durability, value=1", STATE_JSON.replace("\"REPLICATED\"", "1"));
+        assertBad("expected broker ids: field=assignment, value=-1", STATE_JSON.replace("[1,2,3]", "[1,2,-1]"));
     }
 
     // Fields that are right one by one but not together.

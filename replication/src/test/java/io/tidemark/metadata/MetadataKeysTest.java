@@ -37,7 +37,7 @@ class MetadataKeysTest {
                 MetadataKeys.partitionOf(MetadataKeys.partitionState("t", ID)));
     }
 
-    // A topic may be called like a part of a path.
+    // A topic name may equal a fixed path segment.
     @Test
     void shouldTellTopicsFromParts() {
         assertEquals(Optional.of("topic"), MetadataKeys.topicOf(MetadataKeys.topic("topic")));
@@ -46,7 +46,6 @@ class MetadataKeysTest {
                 MetadataKeys.partitionOf(MetadataKeys.partitionState("partitions", ID)));
     }
 
-    // Foreign keys beside ours are no reason to stop.
     @Test
     void shouldIgnoreForeignKeys() {
         for (String path : new String[] {

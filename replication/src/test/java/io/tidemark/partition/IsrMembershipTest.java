@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who joins the ISR and who leaves it. */
+/** ISR expansion and shrinking. */
 class IsrMembershipTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long LAG = 10 * SECOND;
@@ -94,7 +94,7 @@ class IsrMembershipTest {
         assertEquals(List.of(B, A, new Replica(3, 31)), out.last().isr());
     }
 
-    // Condition 3, the other way round: the fetch comes before the news of the registration.
+    // Condition 3 in reverse order: the fetch arrives before the registration.
     @Test
     void shouldLetJoinWhenRegistrationBecomesKnown() {
         begin(List.of(B, A), List.of(), 10, 10);
@@ -125,8 +125,7 @@ class IsrMembershipTest {
         assertEquals(12, leader.highWatermark());
     }
 
-    // RP-17, simulator seed 2: the partition was idle for longer than the lag time; then a record comes, and the leader
-    // looks for laggards before the follower could fetch it.
+    // RP-17: after a long idle period, the lag check runs between an append and the follower's fetch.
     @Test
     void shouldKeepAFollowerThatHadEverythingBeforeTheLogGrew() {
         begin(List.of(B, A), List.of(), 10, 10);
@@ -140,8 +139,7 @@ class IsrMembershipTest {
         assertEquals(List.of(B), out.last().isr());
     }
 
-    // Simulator seed 2: a follower whose log failed fetches no more. The watermark stands still below minISR, so that
-    // its old fetch is good enough for ever, unless it must fetch again.
+    // Below min ISR the high watermark stops, so a failed follower's last fetch would otherwise always qualify it.
     @Test
     void shouldNotLetASilentFollowerComeBackByWhatItFetchedBeforeItLeft() {
         begin(List.of(B, A), List.of(), 10, 10);
@@ -237,7 +235,7 @@ class IsrMembershipTest {
         assertTrue(out.proposals.isEmpty());
     }
 
-    // RP-17 b, H15: one batch of 50 000 records, taken in by followers in pieces over the whole lag time.
+    // RP-17 b: followers take the whole lag time to fetch a burst of 50,000 records.
     @ParameterizedTest
     @ValueSource(longs = {LagLimit.NO_LIMIT, BrokerConfig.KAFKA_08_LAG_RECORDS})
     void shouldNotFlapUnderABurst(long lagRecords) {
@@ -259,7 +257,7 @@ class IsrMembershipTest {
         assertEquals(50_000, leader.highWatermark());
     }
 
-    // RP-17 c: right after an election nobody has fetched yet, and records are written at once.
+    // RP-17 c: records are appended right after an election, before any fetch.
     @Test
     void shouldNotCheckFollowersBeforeTheirFirstFetch() {
         leader.onBrokers(List.of(A, B, C), 0);
@@ -310,8 +308,7 @@ class IsrMembershipTest {
         assertTrue(out.proposals.isEmpty());
     }
 
-    // A writer that is never idle: a follower always one fetch behind its end keeps pace all the same, also when a
-    // fetch is more than it may be behind.
+    // Under continuous appends, one fetch behind counts as keeping pace even above the record limit.
     @ParameterizedTest
     @ValueSource(longs = {LagLimit.NO_LIMIT, BrokerConfig.KAFKA_08_LAG_RECORDS})
     void shouldKeepFollowerThatIsAlwaysOneFetchBehind(long lagRecords) {
@@ -330,7 +327,7 @@ class IsrMembershipTest {
         assertTrue(out.proposals.isEmpty());
     }
 
-    // A new member that joined at the watermark gets the whole lag time before it is judged.
+    // A new member gets the full lag time.
     @Test
     void shouldNotDropMemberRightAfterItJoined() {
         begin(List.of(B, A), List.of(), 10, 10);
@@ -348,7 +345,7 @@ class IsrMembershipTest {
         assertEquals(List.of(B, A), out.last().isr());
     }
 
-    // A registration that vanishes ends an incarnation for good: out at once, though it has everything.
+    // The member is removed immediately, even though it is caught up.
     @Test
     void shouldDropMemberWhoseRegistrationVanished() {
         begin(List.of(B, A, C), List.of(), 10, 10);
@@ -362,7 +359,7 @@ class IsrMembershipTest {
         assertEquals(1, out.proposals.size());
     }
 
-    // A member that was never seen registered may be new to the list: it is given the lag time, not for ever.
+    // The broker list may be stale, so a member never seen in it gets the lag time.
     @Test
     void shouldDropUnregisteredIdleMemberAfterLagTime() {
         leader.onBrokers(List.of(A, B), 0);
@@ -397,7 +394,7 @@ class IsrMembershipTest {
 
     // Evidence of death drops a member at once; a fetch of the same process refutes it, and it may come back.
     @Test
-    void shouldLetTheLivingRefuteTheirDeath() {
+    void shouldLetAFetchOverrideAFailureReport() {
         begin(List.of(B, A, C), List.of(), 10, 10);
         leader.onPeerDead(3, 30, 1);
         assertEquals(List.of(B, A), out.last().isr());
@@ -431,7 +428,7 @@ class IsrMembershipTest {
                 FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, nowNs));
     }
 
-    // H15, RP-17: a burst of more records than a follower may be behind, which it has fetched within a second.
+    // RP-17: a burst above the record limit, fetched within a second, must not make the ISR flap.
     @Test
     void shouldKeepAMemberThatNeedsAMomentForABurst() {
         PartitionLeader counting = countingRecords();
@@ -466,7 +463,7 @@ class IsrMembershipTest {
         assertEquals(List.of(A, B), out.proposals.get(0).isr());
     }
 
-    // C comes nearer by a record per fetch, and would need hours: the time ends that.
+    // C gains one record per fetch, so the time limit removes it.
     @Test
     void shouldDropAMemberThatCatchesUpTooSlowly() {
         PartitionLeader counting = countingRecords();

@@ -10,17 +10,17 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Garbage of the high watermark's path, as the JVM counts it for the thread: none in steady state. */
+/** Checks that advancing the high watermark allocates nothing in steady state. */
 class LeaderAllocationTest {
     private static final int BATCHES = 100_000;
-    /** What the JVM itself may allocate on the way, for all batches together. */
+    /** Allowance for the JVM's own allocations over the whole run. */
     private static final long NOISE_BYTES = 32 << 10;
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private long committed;
     private long logEnd;
 
-    // An append, a fetch of each follower, the high watermark that follows, and a look at lag: nothing is allocated.
+    // Each round has an append, a fetch per follower and a lag check.
     @Test
     void shouldCommitWithoutGarbage() {
         Replica self = new Replica(0, 1);
@@ -34,7 +34,7 @@ class LeaderAllocationTest {
 
                     @Override
                     public void proposeIsr(PartitionState proposed, Map<Integer, String> shrinkReasons) {
-                        throw new AssertionError("nobody lags: " + proposed);
+                        throw new AssertionError("unexpected proposal: " + proposed);
                     }
 
                     @Override

@@ -13,13 +13,13 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
- * A leader against a store that takes conditional writes late, loses the race to other writers and answers later still,
- * while followers fetch, restart, lose their data and disappear.
+ * Runs a leader against a store with delayed writes, delayed replies and competing writers, while followers fetch,
+ * restart, lose data and disappear.
  */
 class LeaderSafetyTest {
     private static final long LAG = 1_000;
 
-    // I-02, I-07, I-08, I-15: whoever may lead next has everything that was committed, at every step.
+    // I-02, I-07, I-08, I-15: at every step, each electable replica has all committed records.
     @Test
     void shouldNeverCommitWhatAPossibleLeaderLacks() {
         int[] advances = new int[1];
@@ -96,7 +96,7 @@ class LeaderSafetyTest {
         assertEquals(right, leader.highWatermark(), "state=" + state + ", fetched=" + List.of(fetched[0], fetched[1]));
     }
 
-    /** The store, the other brokers, and what is under way between them and the leader. */
+    /** The store, the other brokers and the messages in flight. */
     private static final class World implements LeaderDecisions {
         private final RandomGenerator random;
         private final int replicas;
@@ -164,13 +164,13 @@ class LeaderSafetyTest {
             assertEquals(leader.state().partitionEpoch() + 1, proposed.partitionEpoch());
             assertFalse(
                     sent.stream().anyMatch(other -> other.partitionEpoch() == proposed.partitionEpoch()),
-                    "two proposals for the same record are under way");
+                    "two proposals for the same record are in flight");
             sent.add(proposed);
         }
 
         @Override
         public void highWatermarkAdvanced(long newHighWatermark) {
-            assertTrue(newHighWatermark > highWatermark, "the watermark went back or stood still");
+            assertTrue(newHighWatermark > highWatermark, "the watermark did not increase");
             assertTrue(leader.state().hasMinIsr(), "committed below the minimum");
             highWatermark = newHighWatermark;
             advances++;
@@ -189,7 +189,7 @@ class LeaderSafetyTest {
                 case 7 -> tellRegistrations();
                 case 8 -> leader.tick(now);
                 case 9 -> writeOne();
-                case 10 -> answerOne();
+                case 10 -> replyOne();
                 default -> rareEvent(broker);
             }
         }
@@ -257,7 +257,7 @@ class LeaderSafetyTest {
             }
         }
 
-        private void answerOne() {
+        private void replyOne() {
             if (!replies.isEmpty()) {
                 replies.remove(0).run();
             }
@@ -296,7 +296,7 @@ class LeaderSafetyTest {
             }
         }
 
-        /** Faults stop: everybody is in sync again, everything is committed, and then nothing changes any more. */
+        /** Stops the faults. All replicas must rejoin, all records commit, and the state stabilize. */
         void heal() {
             for (int i = 1; i < replicas; i++) {
                 registered[i] = true;
@@ -312,7 +312,7 @@ class LeaderSafetyTest {
                     writeOne();
                 }
                 while (!replies.isEmpty()) {
-                    answerOne();
+                    replyOne();
                 }
                 check();
             }

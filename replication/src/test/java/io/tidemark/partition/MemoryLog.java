@@ -4,12 +4,8 @@ import io.tidemark.log.recovery.LeaderEpochs;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A log of epochs in memory: each record is told from every other one by its id. Its history of epochs is that of real
- * logs, {@link LeaderEpochs}.
- */
+/** An in-memory log of uniquely identified records that uses the real {@link LeaderEpochs}. */
 final class MemoryLog implements EpochHistory {
-    /** A record: the epoch it was written in, and who it is. */
     record Entry(int epoch, long id) {}
 
     private LeaderEpochs epochs = LeaderEpochs.EMPTY;
@@ -28,14 +24,13 @@ final class MemoryLog implements EpochHistory {
         return entries.get((int) (offset - start));
     }
 
-    /** A leader takes office: the epoch starts here, even if it never writes a record. */
     void startEpoch(int epoch) {
         epochs = epochs.with(epoch, end());
     }
 
     void append(Entry entry) {
         if (entry.epoch() < epochs.latest()) {
-            // An epoch without a record gives way, since a follower may learn that it never mattered.
+            // A replicated record replaces an empty epoch.
             epochs = epochs.truncatedTo(end());
         }
         epochs = epochs.with(entry.epoch(), end());

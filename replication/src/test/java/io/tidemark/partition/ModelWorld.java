@@ -13,26 +13,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition on three brokers, small enough to try every order of events: the store with its record, registrations,
- * processes that end, fetches and writes under way. What is decided is decided by the production's classes: {@link
- * PartitionRole} by records, {@link PartitionLeader} with its ISR, {@link PartitionFollower}, the writes of leaders
- * ({@link IsrWrites}) and of a controller in office ({@link ControllerWrites}), and the logs' history of epochs ({@link
- * MemoryLog}); this class only carries words between them.
+ * A model of one partition on three brokers, small enough to explore every order of events. It only delivers messages;
+ * production code makes the decisions: {@link PartitionRole}, {@link PartitionLeader}, {@link PartitionFollower}, and
+ * the code behind {@link IsrWrites}, {@link ControllerWrites} and {@link MemoryLog}.
  */
 final class ModelWorld {
     static final int BROKERS = 3;
     static final long LAG_NS = 1_000;
-    /** Where those of the joiner begin among a write's conditions, after the record's and the leader's own. */
+    /** The index of the joiner's first condition, after those on the partition state and the leader. */
     private static final int JOINER_CONDITIONS = 3;
 
     private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
 
-    /** Mistakes of the carrier, to see that the search finds what they break. */
+    /** Injected bugs that the search must detect. */
     enum Mistake {
         NONE,
-        /** A write looks at no version. */
+        /** An ISR write is unconditional. */
         WRITE_WITHOUT_VERSION,
-        /** An election looks at no version. */
+        /** An election write is unconditional. */
         ELECTION_WITHOUT_VERSION,
         /** A joiner may be another process by the time of the write. */
         JOINER_NOT_CHECKED,
@@ -40,19 +38,19 @@ final class ModelWorld {
         SAME_INCARNATION,
         /** A machine that lost power says that nothing is lost. */
         LOSS_NOT_TOLD,
-        /** A follower cuts its log to its high watermark when it begins. */
+        /** A new follower truncates to its high watermark. */
         TRUNCATE_TO_HIGH_WATERMARK,
-        /** A follower of an FSYNCED topic asks for more before it has forced what it has. */
+        /** A follower of an FSYNCED topic fetches before its fsync. */
         ASK_BEFORE_FORCE,
-        /** A leader of an FSYNCED topic counts what it has not forced. */
+        /** A leader of an FSYNCED topic counts unflushed records. */
         COUNT_BEFORE_FORCE
     }
 
-    /** An answer to a fetch, on its way. */
+    /** A fetch reply in flight. */
     private record Reply(
             int epoch, boolean diverges, int endEpoch, long endOffset, List<MemoryLog.Entry> entries, long committed) {}
 
-    /** A write of a leader, on its way to the store, or decided with the answer on its way back. */
+    /** A leader's write whose request or reply is in flight. */
     private static final class Write {
         private final Replica by;
         private final PartitionState from;
@@ -71,9 +69,8 @@ final class ModelWorld {
     /** A controller's decision on its way to the store. */
     private record Election(PartitionState known, List<BrokerRegistration> seen) {}
 
-    /** Who decides what becomes of writes; the cases that were tried are kept. */
+    /** Computes and caches the outcomes of writes. */
     record Writers(IsrWrites leaders, ControllerWrites controller) {
-        /** The ways to the store, which may lose conditions. */
         static Writers of(Mistake mistake) {
             return new Writers(
                     new IsrWrites(place -> switch (mistake) {
@@ -101,7 +98,7 @@ final class ModelWorld {
         private PartitionRole role = PartitionRole.NONE;
         private @Nullable PartitionLeader leader;
         private @Nullable PartitionFollower follower;
-        private @Nullable Reply answer;
+        private @Nullable Reply reply;
         private @Nullable Write write;
         private boolean knowsBrokers;
 
@@ -128,7 +125,7 @@ final class ModelWorld {
             highWatermark = offset;
         }
 
-        private boolean isForced() {
+        private boolean isFlushed() {
             return flushedOffset == log.end();
         }
 
@@ -143,7 +140,7 @@ final class ModelWorld {
             role = PartitionRole.NONE;
             leader = null;
             follower = null;
-            answer = null;
+            reply = null;
         }
     }
 
@@ -163,14 +160,11 @@ final class ModelWorld {
     private long nowNs = 1_000 * LAG_NS;
 
     /**
-     * Makes a cluster that has worked for a while.
+     * Creates a cluster that already holds records.
      *
-     * @param writers decide what becomes of writes
-     * @param isr how many of the brokers, from the first on, are in sync; the others are eligible if that is too few
-     * @param records on all replicas that are in sync
-     * @param minIsr least number for a commit
-     * @param durability of the topic: REPLICATED loses the last record when power fails, and allows for fewer such
-     *     failures than the minimum; FSYNCED loses all that was not forced, and allows for any number
+     * @param isr how many brokers, from the first, are in sync; below min ISR the others are in the ELR
+     * @param durability under REPLICATED a power failure loses the last record, and fewer than min ISR occur; under
+     *     FSYNCED it loses all unflushed records, and any number occur
      */
     ModelWorld(Mistake mistake, Writers writers, int isr, int records, int minIsr, Durability durability) {
         this.mistake = mistake;
@@ -246,8 +240,8 @@ final class ModelWorld {
                 add(all, node.leader != null && !node.knowsBrokers, "news " + by);
                 add(all, node.leader != null && !node.leader.isProposalInDoubt(), "lag " + by);
                 add(all, node.follower != null && mayAsk(node), "fetch " + by);
-                add(all, isFsynced && !node.isForced(), "force " + by);
-                add(all, node.answer != null, "answer " + by);
+                add(all, isFsynced && !node.isFlushed(), "force " + by);
+                add(all, node.reply != null, "reply " + by);
             }
             Write write = node.write;
             add(all, write != null && !write.isDecided, "write " + by);
@@ -260,9 +254,9 @@ final class ModelWorld {
         return all;
     }
 
-    /** On an FSYNCED topic a fetch is a promise about the disk. */
+    /** On an FSYNCED topic a fetch implies an fsync. */
     private boolean mayAsk(Node node) {
-        return !isFsynced || node.isForced() || mistake == Mistake.ASK_BEFORE_FORCE;
+        return !isFsynced || node.isFlushed() || mistake == Mistake.ASK_BEFORE_FORCE;
     }
 
     private static void add(List<String> all, boolean may, String action) {
@@ -271,7 +265,6 @@ final class ModelWorld {
         }
     }
 
-    /** Lets something happen. */
     void act(String action) {
         Node node = nodes.get(action.charAt(action.length() - 1) - '0');
         switch (action.substring(0, action.indexOf(' '))) {
@@ -291,7 +284,7 @@ final class ModelWorld {
             case "lag" -> lag(node);
             case "fetch" -> fetch(node);
             case "force" -> force(node);
-            case "answer" -> answer(node);
+            case "reply" -> reply(node);
             case "write" -> write(node);
             case "told" -> told(node);
             case "decide" -> election = new Election(stored, registrations());
@@ -346,7 +339,7 @@ final class ModelWorld {
         }
         node.leader = null;
         node.follower = null;
-        node.answer = null;
+        node.reply = null;
         if (role == PartitionRole.LEADER) {
             lead(node);
         } else if (role == PartitionRole.FOLLOWER) {
@@ -366,18 +359,18 @@ final class ModelWorld {
         leader.onBrokers(running(), nowNs);
         node.knowsBrokers = true;
         leader.begin(stored, node.log.start(), node.log.end(), node.highWatermark, nowNs);
-        tellForced(node, leader);
+        reportFlushed(node, leader);
         node.highWatermark = leader.highWatermark();
     }
 
     private void force(Node node) {
         node.flushedOffset = node.log.end();
         if (node.leader != null) {
-            tellForced(node, node.leader);
+            reportFlushed(node, node.leader);
         }
     }
 
-    private void tellForced(Node node, PartitionLeader leader) {
+    private void reportFlushed(Node node, PartitionLeader leader) {
         leader.onFlushed(mistake == Mistake.COUNT_BEFORE_FORCE ? node.log.end() : node.flushedOffset);
     }
 
@@ -412,7 +405,7 @@ final class ModelWorld {
         PartitionLeader leader = leaderOf(node);
         node.log.append(new MemoryLog.Entry(leader.state().leaderEpoch(), ++lastId));
         leader.onLogEnd(node.log.end(), node.log.start(), nowNs);
-        tellForced(node, leader);
+        reportFlushed(node, leader);
     }
 
     private void news(Node node) {
@@ -502,7 +495,7 @@ final class ModelWorld {
         if (applied == null || node.follower == null) {
             return;
         }
-        node.answer = null;
+        node.reply = null;
         Node to = nodes.get(applied.leader().broker());
         PartitionLeader leader = to.leader;
         if (leader == null || leader.state().leaderEpoch() != applied.leaderEpoch()) {
@@ -513,7 +506,7 @@ final class ModelWorld {
         int lastEpoch = node.log.lastBatchEpoch();
         if (to.log.diverges(lastEpoch, offset)) {
             EpochEnd end = to.log.endOffsetForEpoch(lastEpoch);
-            node.answer = new Reply(epoch, true, end.epoch(), end.endOffset(), List.of(), leader.highWatermark());
+            node.reply = new Reply(epoch, true, end.epoch(), end.endOffset(), List.of(), leader.highWatermark());
             return;
         }
         if (leader.onFollowerFetch(node.id, node.incarnation, epoch, offset, nowNs) == FetchCheck.OK) {
@@ -521,29 +514,29 @@ final class ModelWorld {
             for (long at = offset; at < to.log.end(); at++) {
                 entries.add(to.log.at(at));
             }
-            node.answer = new Reply(epoch, false, -1, -1, entries, leader.highWatermark());
+            node.reply = new Reply(epoch, false, -1, -1, entries, leader.highWatermark());
         }
     }
 
-    private static void answer(Node node) {
-        Reply answer = node.answer;
+    private static void reply(Node node) {
+        Reply reply = node.reply;
         PartitionFollower follower = node.follower;
-        node.answer = null;
-        if (answer == null || follower == null || !follower.accepts(answer.epoch)) {
+        node.reply = null;
+        if (reply == null || follower == null || !follower.accepts(reply.epoch)) {
             return;
         }
-        if (answer.diverges) {
-            node.truncateTo(follower.truncationFor(answer.endEpoch, answer.endOffset, node.log));
+        if (reply.diverges) {
+            node.truncateTo(follower.truncationFor(reply.endEpoch, reply.endOffset, node.log));
             follower.onTruncated(node.log.start(), node.log.end());
         } else {
-            answer.entries.forEach(node.log::append);
+            reply.entries.forEach(node.log::append);
             follower.onAppended(node.log.end());
-            follower.onLeaderHighWatermark(answer.committed, node.log.start());
+            follower.onLeaderHighWatermark(reply.committed, node.log.start());
         }
         node.highWatermark = follower.highWatermark();
     }
 
-    // What must hold.
+    // Invariants.
 
     private void commit(Node node) {
         PartitionLeader leader = node.leader;
@@ -596,7 +589,7 @@ final class ModelWorld {
         }
     }
 
-    /** What was found broken. */
+    /** An invariant violation. */
     static final class Broken extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -605,7 +598,6 @@ final class ModelWorld {
         }
     }
 
-    /** What tells this state from another one. */
     long fingerprint() {
         return Fingerprint.of(
                 nowNs,

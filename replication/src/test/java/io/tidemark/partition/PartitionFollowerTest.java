@@ -10,7 +10,7 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Where a follower cuts its log, and how far its high watermark goes. */
+/** Follower truncation and high watermark tracking. */
 class PartitionFollowerTest {
     private static final Replica LEADER = new Replica(1, 10);
 
@@ -68,7 +68,7 @@ class PartitionFollowerTest {
 
     // RP-04: epochs without records: C holds records of epoch 1 that its leader of epoch 3 never had.
     @Test
-    void shouldCutTailOfEpochThatEndedEarlierAtLeader() {
+    void shouldTruncateTailOfEpochThatEndedEarlierAtLeader() {
         MemoryLog leader = log(new int[] {1, 5});
         leader.startEpoch(2);
         leader.startEpoch(3);
@@ -83,7 +83,7 @@ class PartitionFollowerTest {
 
     // RP-06: the leader is the same as before, but an epoch was missed: the old tail goes nevertheless.
     @Test
-    void shouldCutTailWhenSameLeaderReturnsInANewEpoch() {
+    void shouldTruncateTailWhenSameLeaderReturnsInANewEpoch() {
         MemoryLog leader = log(new int[] {1, 4}, new int[] {2, 3});
         leader.startEpoch(3);
         MemoryLog own = log(new int[] {1, 6});
@@ -91,8 +91,8 @@ class PartitionFollowerTest {
         follower.begin(state(3), 0, 6, 4);
 
         assertTrue(leader.diverges(own.lastBatchEpoch(), own.end()));
-        EpochEnd answer = leader.endOffsetForEpoch(own.lastBatchEpoch());
-        assertEquals(4, follower.truncationFor(answer.epoch(), answer.endOffset(), own));
+        EpochEnd reply = leader.endOffsetForEpoch(own.lastBatchEpoch());
+        assertEquals(4, follower.truncationFor(reply.epoch(), reply.endOffset(), own));
         assertThrows(IllegalStateException.class, () -> follower.begin(state(3), 0, 6, 4));
     }
 
@@ -111,15 +111,15 @@ class PartitionFollowerTest {
         assertEquals(new EpochEnd(1, 9), leader.endOffsetForEpoch(2));
     }
 
-    // RP-07: old leader with an uncommitted tail 10..14; the first answer carries a divergence and watermark 13.
+    // RP-07: a former leader has an uncommitted tail 10..14. The first reply diverges and has high watermark 13.
     @Test
     void shouldIgnoreWatermarkThatComesWithADivergence() {
         MemoryLog leader = log(new int[] {1, 10}, new int[] {2, 3});
         MemoryLog own = log(new int[] {1, 15});
         follower.begin(state(2), 0, 15, 10);
 
-        EpochEnd answer = leader.endOffsetForEpoch(own.lastBatchEpoch());
-        long cut = follower.truncationFor(answer.epoch(), answer.endOffset(), own);
+        EpochEnd reply = leader.endOffsetForEpoch(own.lastBatchEpoch());
+        long cut = follower.truncationFor(reply.epoch(), reply.endOffset(), own);
         assertEquals(10, cut);
         assertEquals(10, follower.highWatermark());
         own.truncateTo(cut);
@@ -163,9 +163,9 @@ class PartitionFollowerTest {
         assertEquals(80, follower.onLeaderHighWatermark(60, 0));
     }
 
-    // RP-15: an answer that would cut everything away needs an epoch that really is not there.
+    // RP-15: a full truncation requires that the logs share no epoch.
     @Test
-    void shouldNotCutBelowLogStartNorGrowTheLog() {
+    void shouldNotTruncateBelowLogStartNorGrowTheLog() {
         MemoryLog own = log(new int[] {4, 10});
         own.deleteBefore(3);
         follower.begin(state(6), 3, 10, 3);
@@ -174,9 +174,9 @@ class PartitionFollowerTest {
         assertEquals(10, follower.truncationFor(4, 500, own));
     }
 
-    // RP-19: an answer to a question of another epoch is dropped.
+    // RP-19.
     @Test
-    void shouldAcceptAnswersOfItsEpochOnly() {
+    void shouldAcceptRepliesOfItsEpochOnly() {
         assertFalse(follower.accepts(0));
         follower.begin(state(5), 0, 0, 0);
 
@@ -204,15 +204,15 @@ class PartitionFollowerTest {
         return log;
     }
 
-    /** Fetches until the leader answers without divergence; returns how many answers had one. */
+    /** Fetches until the logs agree, and returns the number of diverging replies. */
     private static int reconcile(MemoryLog leader, MemoryLog own, int epoch) {
         PartitionFollower follower = new PartitionFollower(new PartitionId(new UUID(1, 2), 0));
         follower.begin(state(epoch), own.start(), own.end(), own.start());
         int rounds = 0;
         while (leader.diverges(own.lastBatchEpoch(), own.end())) {
-            EpochEnd answer = leader.endOffsetForEpoch(own.lastBatchEpoch());
-            long cut = follower.truncationFor(answer.epoch(), answer.endOffset(), own);
-            assertTrue(cut < own.end(), "a divergence that cuts nothing would be asked for ever: answer=" + answer);
+            EpochEnd reply = leader.endOffsetForEpoch(own.lastBatchEpoch());
+            long cut = follower.truncationFor(reply.epoch(), reply.endOffset(), own);
+            assertTrue(cut < own.end(), "a divergence without truncation would repeat forever: reply=" + reply);
             own.truncateTo(cut);
             follower.onTruncated(own.start(), own.end());
             rounds++;
@@ -228,7 +228,7 @@ class PartitionFollowerTest {
         return offset;
     }
 
-    /** Random elections: anybody may win, some followers agree with it and copy some of its log. */
+    /** Random elections of any replica, after which some followers copy part of its log. */
     private static final class History {
         private final RandomGenerator random;
         private final MemoryLog[] logs = {new MemoryLog(), new MemoryLog(), new MemoryLog()};

@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is committed, which fetches count, and how proposals end. */
+/** Commits, fetch validation and ISR proposals. */
 class PartitionLeaderTest {
     private static final long LAG = 10_000_000_000L;
     private static final long MS = 1_000_000L;
@@ -80,12 +80,12 @@ class PartitionLeaderTest {
         leader.onLogEnd(6, 0, 1);
 
         assertEquals(List.of(5L, 6L), out.highWatermarks);
-        assertTrue(leader.acceptsAcksAll());
+        assertTrue(leader.state().hasMinIsr());
     }
 
-    // FSYNCED: the leader's own log counts as far as it is forced; the limits are the followers' ends and the log's.
+    // FSYNCED: the leader's log counts only up to its flushed offset.
     @Test
-    void shouldCountOnlyWhatItHasForcedWhereThatIsDemanded() {
+    void shouldCountOnlyWhatItHasFsyncedWhereThatIsDemanded() {
         leader.begin(fsynced(List.of(A, B, C)), 0, 5, 0, 0);
         leader.onLogEnd(10, 0, 0);
         fetch(B, 10, 1);
@@ -105,9 +105,9 @@ class PartitionLeaderTest {
         assertEquals(List.of(5L, 9L, 10L), out.highWatermarks);
     }
 
-    // FSYNCED: the end that the epoch began with is shown to clients when it is forced, without a later append.
+    // FSYNCED: clients get the end offset once it is fsynced, without a further append.
     @Test
-    void shouldShowNoEndBeforeTheEpochsStartIsForced() {
+    void shouldShowNoEndBeforeTheEpochsStartIsFsynced() {
         PartitionState single = PartitionState.initial(List.of(1), List.of(A), 1, Durability.FSYNCED, 1);
         leader.begin(single, 0, 5, 2, 0);
         assertEquals(2, leader.highWatermark());
@@ -118,7 +118,6 @@ class PartitionLeaderTest {
         assertEquals(5, leader.endOffsetForClients());
     }
 
-    // REPLICATED: nobody waits for the disk.
     @Test
     void shouldNotWaitForTheDiskWhereACopyIsEnough() {
         leader.begin(state(List.of(A, B), List.of()), 0, 5, 0, 0);
@@ -126,15 +125,15 @@ class PartitionLeaderTest {
         assertEquals(5, leader.highWatermark());
     }
 
-    // RP-10: R=3, minIsr=2, ISR shrunk to the leader: nothing is committed, acks ALL are refused.
+    // RP-10: R=3, minIsr=2, ISR of one: nothing commits, and acks ALL is rejected.
     @Test
-    void shouldStandStillBelowMinimum() {
+    void shouldNotCommitBelowMinimum() {
         leader.begin(state(List.of(A), List.of(B, C)), 0, 5, 3, 0);
         leader.onLogEnd(9, 0, 1);
         fetch(C, 2, 2);
 
         assertEquals(3, leader.highWatermark());
-        assertFalse(leader.acceptsAcksAll());
+        assertFalse(leader.state().hasMinIsr());
         assertTrue(out.highWatermarks.isEmpty());
     }
 
@@ -150,7 +149,7 @@ class PartitionLeaderTest {
         leader.onStateCommitted(out.last(), 2);
 
         assertEquals(5, leader.highWatermark());
-        assertTrue(leader.acceptsAcksAll());
+        assertTrue(leader.state().hasMinIsr());
     }
 
     // RP-10: members that leave below the minimum stay eligible, in the same write.
@@ -163,13 +162,12 @@ class PartitionLeaderTest {
         assertEquals(List.of(A), out.last().isr());
         assertEquals(List.of(B), out.last().elr());
         leader.onStateCommitted(out.last(), 2);
-        assertFalse(leader.acceptsAcksAll());
+        assertFalse(leader.state().hasMinIsr());
     }
 
-    // I-17: the leader of an epoch that began with a loss tells from where on, before it changes anything else. What it
-    // had as it began counts, whatever it has appended since; it tells once.
+    // I-17: after an unclean election the first proposal stores the epoch's start as the loss offset, once.
     @Test
-    void shouldTellFromWhereOnRecordsWereLost() {
+    void shouldStoreTheLossOffset() {
         PartitionState lost = state(List.of(A, C), List.of()).withUncleanLeader(A);
         leader.begin(lost, 0, 70, 60, 0);
         assertEquals(new RecordLoss(EPOCH + 1, 70), out.last().loss());
@@ -189,7 +187,7 @@ class PartitionLeaderTest {
         assertEquals(new RecordLoss(EPOCH + 1, 70), out.last().loss());
     }
 
-    // RP-14: a new leader knows less than what clients have seen; they are told nothing until it has caught up.
+    // RP-14: a new leader's high watermark may be below what clients have already seen.
     @Test
     void shouldShowNoEndOffsetBelowEpochStart() {
         leader.begin(state(List.of(A, B), List.of()), 0, 100, 90, 0);
@@ -287,7 +285,7 @@ class PartitionLeaderTest {
         assertEquals(20, leader.highWatermark());
     }
 
-    // CP-12: request or answer lost: no second proposal, the union stays, until the record says how it ended.
+    // CP-12: after a lost request or reply, the maximal ISR applies until a newer state arrives.
     @Test
     void shouldKeepOneProposalInDoubtUntilRecordMoves() {
         leader.begin(state(List.of(A, B, C), List.of()), 0, 10, 0, 0);
@@ -304,9 +302,9 @@ class PartitionLeaderTest {
         assertEquals(List.of(B), out.last().elr());
     }
 
-    // CP-12: the same answer twice, and the record that is already stored, change nothing.
+    // CP-12: duplicate replies and states have no effect.
     @Test
-    void shouldIgnoreRepeatedAnswers() {
+    void shouldIgnoreRepeatedReplies() {
         leader.begin(state(List.of(A, B, C), List.of()), 0, 10, 0, 0);
         leader.onPeerDead(3, 30, 1);
         PartitionState landed = out.last();
@@ -341,7 +339,7 @@ class PartitionLeaderTest {
         assertTrue(leader.isProposalInDoubt());
     }
 
-    // A refused proposal with an unchanged record is repeated, but not at once.
+    // The partition state is unchanged after the rejection.
     @Test
     void shouldRepeatRejectedProposalAfterAPause() {
         leader.begin(state(List.of(A, B), List.of()), 0, 10, 0, 0);
@@ -357,9 +355,9 @@ class PartitionLeaderTest {
         assertEquals(out.proposals.get(0), out.proposals.get(1));
     }
 
-    // The append stage was ahead when the epoch began: its events tell of ends that are known already.
+    // The append stage was ahead when the epoch began, so its events carry stale log ends.
     @Test
-    void shouldIgnoreOldNewsOfTheLogEnd() {
+    void shouldIgnoreAStaleLogEnd() {
         leader.begin(state(List.of(A, B), List.of()), 0, 20, 0, 0);
         leader.onLogEnd(15, 0, 1);
 
@@ -391,7 +389,6 @@ class PartitionLeaderTest {
         assertThrows(IllegalArgumentException.class, () -> LagLimit.ofTime(0));
     }
 
-    // The fetch path must not feed the garbage collector.
     @Test
     void shouldNotAllocateForAppendsAndFetches() {
         com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();

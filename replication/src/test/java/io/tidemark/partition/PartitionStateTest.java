@@ -60,7 +60,7 @@ class PartitionStateTest {
     @Test
     void shouldRejectLeaderOutsideIsr() {
         assertRejected("the leader must be in the ISR", () -> STATE.withLeader(A, List.of(B, C), List.of()));
-        // The right broker of a wrong incarnation is somebody else.
+        // Another incarnation of the same broker does not match.
         assertRejected(
                 "the leader must be in the ISR", () -> STATE.withLeader(new Replica(1, 11), List.of(A, B), List.of()));
     }

@@ -18,7 +18,6 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** Which batch of a producer is new, repeated, late, or out of order. */
 class ProducerTableTest {
     private static final short EPOCH = 3;
     private static final long PRODUCER = 77;
@@ -40,9 +39,9 @@ class ProducerTableTest {
         assertEquals(0, table.size());
     }
 
-    // CL-06: five batches in flight, all answers lost, all five sent again, twice.
+    // CL-06: five batches are in flight, their replies are lost, and each is retried twice.
     @Test
-    void shouldAnswerRepeatedBatchesWithTheirOffsets() {
+    void shouldReplyToRepeatedBatchesWithTheirOffsets() {
         for (int i = 0; i < 5; i++) {
             append(PRODUCER, EPOCH, i * 10, 10);
         }
@@ -58,7 +57,7 @@ class ProducerTableTest {
 
     // CL-06: batches 1..3 were replicated when the leader died; the new leader's table comes from its log.
     @Test
-    void shouldGiveTheSameAnswersWhenRebuiltFromTheLog() {
+    void shouldGiveTheSameRepliesWhenRebuiltFromTheLog() {
         for (int i = 0; i < 5; i++) {
             append(PRODUCER, EPOCH, i, 1);
         }
@@ -197,7 +196,6 @@ class ProducerTableTest {
         assertEquals(DUPLICATE, table.check(1_000_000, EPOCH, 0, 1));
     }
 
-    // The append path must not feed the garbage collector.
     @Test
     void shouldNotAllocateForKnownProducers() {
         com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -15,11 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Every order of events on three replicas, up to a number of steps: appends, fetches and their answers, elections, ISR
- * changes with their writes under way, processes that end and start, a machine that loses power. Each transition is
- * made by the production's classes (see {@link ModelWorld}). Epochs, maximal ISR, minISR, eligible leader replicas,
- * incarnations and both durabilities are in it: on an FSYNCED topic logs are forced at any time or never, and power may
- * fail everywhere.
+ * Bounded exhaustive search of {@link ModelWorld}: appends, fetches, replies, elections, ISR writes, restarts and power
+ * failures on three replicas. Under FSYNCED an fsync may happen at any time or never, and all replicas may lose power.
  */
 class ReplicationModelTest {
     private static final int STATES_MAX = 2_000_000;
@@ -51,12 +48,12 @@ class ReplicationModelTest {
             return world;
         }
 
-        /** Tries everything up to a depth; gives what was found broken with the way to it, or null. */
+        /** Returns the first violation with its trace, or null. */
         private @Nullable String run(int depth) {
             return run(List.of(), depth);
         }
 
-        /** The same from where some actions lead. */
+        /** Searches from the state after the given actions. */
         private @Nullable String run(List<String> first, int depth) {
             List<List<String>> frontier = List.of(first);
             seen.add(after(first).fingerprint());
@@ -112,8 +109,8 @@ class ReplicationModelTest {
         assertTrue(search.seen.size() > 1_000);
     }
 
-    // Broker 1 has taken over and committed a record where broker 0, which was the leader, has another one: whoever
-    // does not find that the logs diverge shows it as committed.
+    // Broker 1 has committed a record at an offset where the former leader 0 has another. A missed divergence would
+    // expose the wrong one as committed.
     @Test
     void shouldKeepEveryInvariantWhenAnOldLeaderComesBack() {
         List<String> failover = List.of(
@@ -125,7 +122,7 @@ class ReplicationModelTest {
                 "append 1",
                 "apply 2",
                 "fetch 2",
-                "answer 2",
+                "reply 2",
                 "fetch 2",
                 "start 0");
         Search search = new Search(ModelWorld.Mistake.NONE, 3, 1, 2, Durability.REPLICATED);
@@ -137,7 +134,7 @@ class ReplicationModelTest {
         assertTrue(search.seen.size() > 100);
     }
 
-    // The search can fail: each mistake of the carrier is found.
+    // Shows that the search can fail.
     @ParameterizedTest
     @EnumSource(value = ModelWorld.Mistake.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void shouldFindEachMistake(ModelWorld.Mistake mistake) {
@@ -151,9 +148,9 @@ class ReplicationModelTest {
         assertNotNull(broken);
     }
 
-    // The same way is the same state: what tells states apart is all that they hold, and nothing else.
+    // Fingerprints depend only on the state's content.
     @Test
-    void shouldGiveOneNumberToOneState() {
+    void shouldGiveEqualStatesOneFingerprint() {
         Search search = new Search(ModelWorld.Mistake.NONE, 3, 1, 2, Durability.REPLICATED);
 
         long first = search.after(List.of("append 0", "kill 1", "kill 2")).fingerprint();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers what the lane asks for. */
+/** Records the lane's commands. */
 final class FakeConductor implements ConductorProxy {
     record Proposal(PartitionId id, PartitionState proposed) {}
 

@@ -24,8 +24,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network in memory, for one thread: what is flushed reaches the other end when that end's transport is polled. Tests
- * look at, change or drop frames by an interceptor, cut connections, and make connections unwritable.
+ * A single-threaded in-memory network. Flushed frames arrive when the receiver polls. Tests can inspect, change or drop
+ * frames, break connections and make them unwritable.
  */
 final class FakeNetwork implements TransportFactory {
     /** A frame on its way. */
@@ -219,7 +219,7 @@ final class FakeNetwork implements TransportFactory {
 
         @Override
         public String remoteAddress() {
-            return peer == null ? "nobody" : peer.owner.name;
+            return peer == null ? "none" : peer.owner.name;
         }
 
         @Override
@@ -281,7 +281,7 @@ final class FakeNetwork implements TransportFactory {
             unflushed.clear();
         }
 
-        /** Hands over what came; all of one poll, then the end of the read. */
+        /** Delivers all queued frames as one read. */
         private void read() {
             if (!open || !reading || unread.isEmpty()) {
                 return;
@@ -299,7 +299,7 @@ final class FakeNetwork implements TransportFactory {
                     closeFor(e);
                     return;
                 } finally {
-                    // The bytes were lent for the call; who kept them finds this.
+                    // Overwrite the buffer to expose handlers that retain it.
                     Arrays.fill(bytes, REUSED);
                 }
             }

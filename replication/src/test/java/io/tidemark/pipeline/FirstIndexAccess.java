@@ -37,14 +37,14 @@ public class FirstIndexAccess {
     /** How many entries the file has: one for each batch, of one record each. */
     private static final int ENTRIES = 3;
 
-    private static final SegmentDirectory FOLDER = folder();
+    private static final SegmentDirectory DIRECTORY = logDirectory();
 
-    private final Segment segment = new Segment(FOLDER, 0, (ENTRIES + 1) * BATCH_BYTES, null, null, false);
+    private final Segment segment = new Segment(DIRECTORY, 0, (ENTRIES + 1) * BATCH_BYTES, null, null, false);
     private @Nullable OffsetIndex ofFirst;
     private @Nullable OffsetIndex ofSecond;
     private @Nullable OffsetIndex ofAppender;
 
-    private static SegmentDirectory folder() {
+    private static SegmentDirectory logDirectory() {
         MemoryFileSystem files = new MemoryFileSystem(0);
         Path directory = Path.of("/first-index-access");
         ByteBuffer entries = ByteBuffer.allocate(ENTRIES * OffsetIndex.ENTRY_BYTES);

@@ -29,9 +29,9 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Partitions whose bytes, disk or place are bad, among others that a follower fetches by the same requests. */
+/** Isolation of failing partitions from others in the same fetch session. */
 class LaneBadPartitionsTest extends LaneFixture {
-    /** A place behind the header of a batch. */
+    /** A position after the batch header. */
     private static final int IN_RECORDS = 65;
 
     private static final int PARTITIONS = 100;
@@ -61,9 +61,9 @@ class LaneBadPartitionsTest extends LaneFixture {
         return new FakeNetwork.Sent(sent.header(), payload);
     }
 
-    private LogStore store(String folder, FileSystem disk) {
+    private LogStore store(String logDirectory, FileSystem disk) {
         return LogStore.open(
-                directory.resolve(folder),
+                directory.resolve(logDirectory),
                 LogStoreConfig.defaults(),
                 disk,
                 SystemEpochClock.INSTANCE,
@@ -101,9 +101,8 @@ class LaneBadPartitionsTest extends LaneFixture {
         assertSameLog(good, 20);
     }
 
-    // RP-20, KAFKA-4384, KAFKA-10371: 100 partitions; for a minute the follower is sent bad bytes of number 7, its disk
-    // fails for number 8, and number 9 is taken from it while it fetches. The other 97 are acknowledged at once, all
-    // the time, and nobody else leaves an ISR; number 7 comes back by itself.
+    // RP-20, KAFKA-4384, KAFKA-10371: of 100 partitions, 7 is corrupted in transit for a minute, 8 has a disk failure
+    // and 9 is removed during a fetch. The other 97 keep their ISRs and commit promptly; 7 recovers.
     @Test
     void shouldServeNinetySevenPartitionsBesideThreeBadOnes() throws IOException {
         FaultyFileSystem disk = new FaultyFileSystem();
@@ -115,8 +114,8 @@ class LaneBadPartitionsTest extends LaneFixture {
             List<PartitionId> all = new ArrayList<>();
             for (int i = 0; i < PARTITIONS; i++) {
                 TopicPartition name = new TopicPartition("t", i);
-                cluster.node(1).opener = folder -> leading.openLog(name, new UUID(1, 1), small);
-                follower.opener = folder -> following.openLog(name, new UUID(1, 1), small);
+                cluster.node(1).opener = logDirectory -> leading.openLog(name, new UUID(1, 1), small);
+                follower.opener = logDirectory -> following.openLog(name, new UUID(1, 1), small);
                 all.add(cluster.create(i, 1, i == FAILED ? Durability.FSYNCED : Durability.REPLICATED, 1, 2));
             }
             cluster.advanceMs(1000);
@@ -165,7 +164,7 @@ class LaneBadPartitionsTest extends LaneFixture {
         }
         cluster.run();
         if (isRemoving) {
-            // The answer with its records is on the way.
+            // The reply with its records is in flight.
             cluster.node(2).proxy().release(all.get(REMOVED), () -> {});
             cluster.run();
             cluster.node(2).transport().frozen = false;

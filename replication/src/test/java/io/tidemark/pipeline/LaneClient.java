@@ -29,9 +29,9 @@ import java.util.Map;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Speaks the wire protocol by hand over one connection. */
+/** A minimal wire protocol client with one connection. */
 final class LaneClient implements ConnectionHandler {
-    /** What was answered to a produce, consume or offsets request. */
+    /** The reply to a produce, consume or offsets request. */
     record Reply(
             ErrorCode code,
             long first,
@@ -51,7 +51,7 @@ final class LaneClient implements ConnectionHandler {
     private @Nullable Connection connection;
 
     @Nullable
-    ErrorCode greeting;
+    ErrorCode helloCode;
 
     boolean closed;
     private long correlationId;
@@ -77,7 +77,7 @@ final class LaneClient implements ConnectionHandler {
     }
 
     void connect(String host, int port) {
-        greeting = null;
+        helloCode = null;
         closed = false;
         Connection unused = transport.connect(host, port, 1_000_000_000L, this);
     }
@@ -207,7 +207,7 @@ final class LaneClient implements ConnectionHandler {
         int length = frame.headerLength();
         switch (frame.templateId()) {
             case HelloReplyDecoder.TEMPLATE_ID ->
-                greeting = ErrorCode.of(
+                helloCode = ErrorCode.of(
                         reader.helloReply(frame.buffer(), at, length).code());
             case ProduceReplyDecoder.TEMPLATE_ID -> {
                 ProduceReplyDecoder reply = reader.produceReply(frame.buffer(), at, length);
@@ -278,7 +278,7 @@ final class LaneClient implements ConnectionHandler {
 
     private void put(long id, Reply reply) {
         if (replies.put(id, reply) != null) {
-            throw new AssertionError("answered twice: correlationId=" + id);
+            throw new AssertionError("duplicate reply: correlationId=" + id);
         }
         order.add(id);
     }

@@ -100,7 +100,7 @@ final class LaneCluster implements AutoCloseable {
         return state;
     }
 
-    /** Stores a record and tells all running brokers. */
+    /** Stores a partition state and sends it to all running brokers. */
     void publish(PartitionId pid, PartitionState state) {
         states.put(pid, state);
         for (LaneNode node : nodes) {
@@ -130,7 +130,7 @@ final class LaneCluster implements AutoCloseable {
         return client;
     }
 
-    /** Steps everything until nothing is left to do; time stands still. */
+    /** Runs until idle without advancing the clock. */
     void run() {
         int steps = 0;
         int work;

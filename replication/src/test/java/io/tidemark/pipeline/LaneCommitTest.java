@@ -18,7 +18,7 @@ class LaneCommitTest extends LaneFixture {
     private static final int ATTRIBUTES_LAST_BYTE = 22;
     private static final int BASE_SEQUENCE_LAST_BYTE = 56;
 
-    // R=3, minIsr=2, all live: an acknowledged batch is on all three, byte for byte, and the HW stands at its end.
+    // R=3, minIsr=2: an acknowledged batch is identical on all replicas, and the HW is at its end.
     @Test
     void shouldAcknowledgeWhenAllOfTheIsrHaveTheBatch() {
         PartitionId pid = three();
@@ -38,7 +38,6 @@ class LaneCommitTest extends LaneFixture {
         }
     }
 
-    // A follower that stands still holds the acknowledgement back, though the other one has the batch.
     @Test
     void shouldNotAcknowledgeWhileOneMemberOfTheIsrLacksTheBatch() {
         PartitionId pid = three();
@@ -81,7 +80,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(1, cluster.node(1).gauge(pid).highWatermark());
     }
 
-    // The stored ISR is below minISR: nothing is appended with acks ALL, and the HW stands still for acks LEADER.
+    // Acks ALL appends nothing; acks LEADER appends without advancing the HW.
     @Test
     void shouldRejectAcksAllWhenTheIsrIsTooSmall() {
         PartitionId pid = three();
@@ -118,9 +117,9 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(1, cluster.node(1).log(pid).logEndOffset());
     }
 
-    // A flipped bit, two batches in one request, and bad acks: refused, nothing appended.
+    // A flipped bit, two batches in one request, and invalid acks.
     @Test
-    void shouldRejectABatchThatIsNotWholeAndSound() {
+    void shouldRejectABatchThatIsInvalid() {
         PartitionId pid = three();
         byte[] sound = client.batch(-1, -1, -1, "value");
         byte[] flipped = sound.clone();
@@ -153,7 +152,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(patient).code());
     }
 
-    // R10: with the lease lost before the append nothing is appended; lost after it, the ack waits for it.
+    // Losing the lease before the append rejects it; losing it afterwards delays the acknowledgement.
     @Test
     void shouldAcknowledgeNothingWithoutALease() {
         PartitionId pid = three();
@@ -172,7 +171,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(pending).code());
     }
 
-    // A deposed leader fails what waits, and answers later requests with NOT_LEADER.
+    // Pending and later requests fail with NOT_LEADER.
     @Test
     void shouldFailPendingRequestsWhenTheRoleChanges() {
         PartitionId pid = three();
@@ -235,8 +234,8 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(0, client.reply(committed).first());
     }
 
-    // CL-05, F33: the sequence of a new batch is damaged on its way into that of a stored one. It is not stored, so it
-    // must not pass for a repetition; nor for a control batch of a client.
+    // CL-05: corruption gives a new batch the sequence of a stored one. It must not be reported as a duplicate, nor as
+    // a control batch.
     @Test
     void shouldNotTakeACorruptBatchForAStoredOne() {
         PartitionId pid = three();
@@ -316,7 +315,7 @@ class LaneCommitTest extends LaneFixture {
 
     // A dead follower, proven by a probe, leaves the ISR at once; what waited for it is acknowledged.
     @Test
-    void shouldGoOnWithoutAFollowerThatIsProvenDead() {
+    void shouldContinueWithoutAFollowerThatIsProvenDead() {
         PartitionId pid = three();
         long dead = cluster.node(3).incarnation;
         cluster.node(3).stop();
@@ -350,9 +349,9 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(1L, cluster.node(1).counters.snapshot().get("isr.grows"));
     }
 
-    // A port that refused for a moment proves nothing. Nobody appends, so that the follower has no news to fetch with.
+    // The port was unavailable briefly, and the partition is idle.
     @Test
-    void shouldTakeAnIdleFollowerBackThatWasHeldForDead() {
+    void shouldTakeAnIdleFollowerBackThatWasReportedDead() {
         PartitionId pid = three();
         cluster.node(1).proxy().peerDead(3, cluster.node(3).incarnation);
         cluster.run();
@@ -363,7 +362,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(3, cluster.state(pid).isr().size(), cluster.state(pid).toString());
     }
 
-    // The HW alone wakes nobody; the end of the wait carries it to the followers.
+    // A new HW alone does not complete a parked fetch.
     @Test
     void shouldCarryTheHighWatermarkToFollowersAtTheEndOfTheWait() {
         PartitionId pid = three();

@@ -36,7 +36,7 @@ class LaneConsumeTest extends LaneFixture {
 
     // CL-10: HW=2, LEO=4. Below the HW data; from the HW to the end "not yet"; outside out of range, with the bounds.
     @Test
-    void shouldAnswerEachOffsetAroundTheHighWatermark() {
+    void shouldReplyToEachOffsetAroundTheHighWatermark() {
         client.produce(pid, 0, ALL, "a");
         client.produce(pid, 0, ALL, "b");
         cluster.run();
@@ -58,7 +58,7 @@ class LaneConsumeTest extends LaneFixture {
         }
     }
 
-    // I-21: a follower answers no reader, whatever it has.
+    // I-21.
     @Test
     void shouldServeReadersByTheLeaderOnly() {
         client.produce(pid, 0, ALL, "a");
@@ -118,11 +118,10 @@ class LaneConsumeTest extends LaneFixture {
         }
     }
 
-    // CL-10, KAFKA-7104: while reads are on their way or wait, records are appended, deleted, and cut by elections.
-    // Each answer is of one moment: data lies between its log start and its high watermark, and only what lies outside
-    // the log is out of range.
+    // CL-10, KAFKA-7104: appends, deletions and truncations race with reads. Each reply is consistent: its data lies
+    // between its log start and high watermark, and only offsets outside the log are out of range.
     @Test
-    void shouldAnswerWhatFitsWhileTheLogMovesAtBothEnds() {
+    void shouldReplyConsistentlyWhileTheLogMovesAtBothEnds() {
         long seed = Long.getLong("tidemark.seed", 10);
         System.out.println("LaneConsumeTest seed=" + seed + "; replay with -Dtidemark.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
@@ -147,7 +146,7 @@ class LaneConsumeTest extends LaneFixture {
         assertTrue(cluster.node(1).counters.snapshot().getOrDefault("log.truncations", 0L) > 0);
     }
 
-    // A batch that straddles the HW does not exist: batches commit whole. Each answer ends at or below its HW.
+    // Batches commit whole, so every reply ends at or below its HW.
     @Test
     void shouldNeverShowABatchAboveTheHighWatermark() {
         for (int round = 0; round < 50; round++) {
@@ -161,7 +160,7 @@ class LaneConsumeTest extends LaneFixture {
         }
     }
 
-    // A long poll at the HW is answered when it moves, without time passing; at its deadline it is answered empty.
+    // A long poll completes as soon as the HW advances, or empty at its deadline.
     @Test
     void shouldWakeALongPollWhenTheHighWatermarkMoves() {
         long waiting = client.consume(pid, 0, 10_000);
@@ -180,9 +179,8 @@ class LaneConsumeTest extends LaneFixture {
         assertEquals(List.of("a"), client.reply(waiting).values());
     }
 
-    // The leader changes while a read is parked: it is told to look elsewhere, at once.
     @Test
-    void shouldAnswerParkedReadsWhenTheLeaderChanges() {
+    void shouldReplyToParkedReadsWhenTheLeaderChanges() {
         long waiting = client.consume(pid, 0, 10_000);
         cluster.run();
         cluster.elect(pid, 2, 1, 2, 3);
@@ -220,7 +218,7 @@ class LaneConsumeTest extends LaneFixture {
         assertEquals(2, next.reply(after).next());
     }
 
-    // A follower answers neither reads nor questions for offsets.
+    // A follower rejects both reads and offsets requests.
     @Test
     void shouldServeClientsAtTheLeaderOnly() {
         LaneClient follower = connect(2);
@@ -236,7 +234,6 @@ class LaneConsumeTest extends LaneFixture {
         assertEquals(ErrorCode.UNKNOWN_TOPIC, client.reply(offsets).code());
     }
 
-    // What a closed connection waited for is dropped: nothing is counted as parked any more.
     @Test
     void shouldDropReadsOfAClosedConnection() {
         long waiting = client.consume(pid, 0, 10_000);
@@ -253,7 +250,7 @@ class LaneConsumeTest extends LaneFixture {
         assertEquals(1, log.logEndOffset());
     }
 
-    // I-17: as many records as the reader had, and other ones: their epoch tells. Epochs up to its own it knows.
+    // I-17: the leader has different records at the same offsets, which only their epoch reveals.
     @Test
     void shouldTellReadersOfAnEpochThatTheLeaderMissed() {
         client.produce(pid, 0, ALL, "a");

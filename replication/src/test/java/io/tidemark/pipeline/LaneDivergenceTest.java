@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Followers whose log left the leader's, or whose leader sends what must not be taken. */
+/** Followers with diverged logs or stale fetch replies. */
 class LaneDivergenceTest extends LaneFixture {
     private long produce(LaneClient client, PartitionId pid, int acks, String value) {
         long id = client.produce(pid, -1, acks, value);
@@ -66,14 +66,14 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(2, cluster.node(2).gauge(pid).highWatermark());
     }
 
-    // RP-06: F misses the epoch in which B ruled; A leads again. F's own tail of epoch 0 goes.
+    // RP-06: F misses B's epoch and A leads again. F's tail from epoch 0 is truncated.
     @Test
     void shouldReconcileInEachEpochAlsoWithTheSameLeader() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         cluster.advanceMs(1000);
         LaneClient a = connect(1);
         produce(a, pid, ALL, "common");
-        // Node 3 leads briefly and keeps a tail that nobody else has; the others never hear of it.
+        // Node 3 leads briefly and appends an unreplicated tail.
         PartitionState strayed = cluster.electing(pid, 3, 3);
         cluster.network.cut(cluster.node(1).transport(), cluster.node(3).transport());
         cluster.network.cut(cluster.node(3).transport(), cluster.node(1).transport());
@@ -101,17 +101,16 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(1L, cluster.node(3).counters.snapshot().get("log.truncations"));
     }
 
-    // Simulator seed 1: the answer says where the common part ends. A follower that is told of no such place throws
-    // everything away, committed records too, and fetches it anew.
+    // Without the end of the common prefix in the reply, the follower would discard committed records too.
     @Test
-    void shouldCutADivergedLogNoFurtherThanWhereTheLeadersEpochEnds() {
+    void shouldTruncateADivergedLogNoFurtherThanWhereTheLeadersEpochEnds() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
         cluster.advanceMs(1000);
         LaneClient client = connect(1);
         for (int i = 0; i < 5; i++) {
             produce(client, pid, ALL, "common");
         }
-        // Node 2 alone takes a tail, as a leader nobody else heard of; then node 1 leads on.
+        // Node 2 leads briefly and appends an unreplicated tail; then node 1 leads again.
         PartitionState strayed = cluster.electing(pid, 2, 2);
         cluster.node(2).apply(pid, strayed);
         cluster.run();
@@ -129,9 +128,9 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 5, 1, 2);
     }
 
-    // RP-07: the answer that says DIVERGED carries a HW above the deposed leader's tail; the HW in it is not taken.
+    // RP-07: the DIVERGED reply carries a HW above the former leader's tail.
     @Test
-    void shouldIgnoreTheHighWatermarkOfADivergingAnswer() {
+    void shouldIgnoreTheHighWatermarkOfADivergingReply() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         cluster.advanceMs(1000);
         LaneClient client = connect(1);
@@ -169,10 +168,9 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 4, 1, 2, 3);
     }
 
-    // Simulator seed 1004: an error answer counted as having told the high watermark, which a follower takes from no
-    // error; when nothing new came, it never learnt it.
+    // A follower ignores the high watermark in an error reply, so the leader must send it again.
     @Test
-    void shouldTellTheHighWatermarkToAFollowerWhoseLastAnswerWasAnError() {
+    void shouldTellTheHighWatermarkToAFollowerWhoseLastReplyWasAnError() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
         cluster.advanceMs(1000);
         LaneClient client = connect(1);
@@ -180,7 +178,7 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(0, cluster.node(2).gauge(pid).highWatermark());
         PartitionState next = cluster.electing(pid, 1, 1, 2);
         cluster.states.put(pid, next);
-        // The follower hears of the epoch first, and asks a leader that does not know it yet.
+        // The follower learns the new epoch before the leader does.
         cluster.node(2).apply(pid, next);
         cluster.run();
         cluster.node(1).apply(pid, next);
@@ -189,9 +187,9 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(1, cluster.node(2).gauge(pid).highWatermark());
     }
 
-    // RP-18: a thousand empty answers, then an election: divergence is still found.
+    // RP-18: divergence is still detected after a thousand empty replies.
     @Test
-    void shouldRememberTheLastEpochOverEmptyAnswers() {
+    void shouldRememberTheLastEpochOverEmptyReplies() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
         cluster.advanceMs(1000);
         LaneClient client = connect(1);
@@ -205,8 +203,8 @@ class LaneDivergenceTest extends LaneFixture {
             cluster.nowNs += 501_000_000L;
             cluster.run();
         }
-        assertTrue(empty[0] >= 1000, "empty answers: " + empty[0]);
-        // Node 2 alone takes a tail, as a leader nobody else heard of; then node 1 leads on.
+        assertTrue(empty[0] >= 1000, "empty replies: " + empty[0]);
+        // Node 2 leads briefly and appends an unreplicated tail; then node 1 leads again.
         PartitionState strayed = cluster.electing(pid, 2, 2);
         cluster.node(2).apply(pid, strayed);
         cluster.run();
@@ -219,11 +217,11 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 1, 1, 2);
     }
 
-    // RP-19: what broker 3 asked in epoch 0 is answered with a record and with an error, and it hears of that only in
-    // another epoch, or in the one after it, of the same leader or of another one. It goes on fetching at once.
+    // RP-19: replies from epoch 0, with data and with an error, reach broker 3 one or two epochs later. It drops them
+    // and continues fetching immediately.
     @ParameterizedTest
     @ValueSource(strings = {"1", "2", "1 1", "2 1", "1 2"})
-    void shouldDropAnswersOfAnotherEpoch(String leaders) {
+    void shouldDropRepliesOfAnotherEpoch(String leaders) {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         // Keeps the connection to broker 1 open when that does not lead the other partition any more.
         cluster.create(1, 1, 1, 2, 3);
@@ -234,7 +232,7 @@ class LaneDivergenceTest extends LaneFixture {
         for (String next : leaders.split(" ", -1)) {
             leader = Integer.parseInt(next);
             PartitionState state = cluster.electing(pid, leader, 1, 2, 3);
-            // The leader hears of its epoch first, and refuses what was asked in the one before.
+            // The leader learns its epoch first and rejects the older fetch.
             tellOnly(state, pid, leader);
             tellOnly(state, pid, 1, 2, 3);
         }
@@ -248,10 +246,9 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 2, 1, 2, 3);
     }
 
-    // RP-19: in epoch 2 broker 1 leads without the last record, and tells broker 3 to cut it. That hears of it only in
-    // epoch 4, in which broker 1 leads again and has the record from broker 2: nothing is cut.
+    // RP-19: a DIVERGED reply from epoch 2 reaches broker 3 in epoch 4, when the leader has the record again.
     @Test
-    void shouldCutNothingByAnAnswerOfAnEarlierEpoch() {
+    void shouldTruncateNothingByAReplyOfAnEarlierEpoch() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         // Keeps the connection to broker 1 open.
         cluster.create(1, 1, 1, 2, 3);
@@ -272,8 +269,8 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 2, 1, 2, 3);
     }
 
-    // Simulator seed 163004897: a damaged log is replaced by an empty one while an answer to it is on its way. Offsets
-    // may have gaps, so the new log would have taken what follows the old one, and been in sync without the rest.
+    // A corrupt log is replaced by an empty one while a reply is in flight. Offsets may have gaps, so appending that
+    // reply would put the replica in sync without the earlier records.
     @Test
     void shouldFillANewLogFromItsBeginning() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
@@ -351,7 +348,7 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(1001, cluster.node(2).gauge(pid).highWatermark());
     }
 
-    /** A new epoch of which only its leader hears. */
+    /** Starts an epoch known only to its leader. */
     private void leadAlone(PartitionId pid, int broker) {
         tellOnly(cluster.electing(pid, broker, broker), pid, broker);
     }
@@ -364,10 +361,10 @@ class LaneDivergenceTest extends LaneFixture {
         cluster.run();
     }
 
-    // RP-02, KIP-279: each side has epochs that the other lacks (leader 0, 1, 4; follower 0, 2, 3). The follower's log
-    // becomes the leader's, in no more rounds than there are epochs, and what both share is never cut.
+    // RP-02, KIP-279: the leader has epochs 0, 1, 4 and the follower 0, 2, 3. They converge in at most one round per
+    // epoch, without truncating the common prefix.
     @Test
-    void shouldFindTheCommonPartOfTwoHistoriesThatBothHaveStrayed() {
+    void shouldFindTheCommonPartOfTwoHistoriesThatBothDiverged() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
         cluster.advanceMs(1000);
         for (int i = 0; i < 8; i++) {
@@ -397,8 +394,7 @@ class LaneDivergenceTest extends LaneFixture {
         assertTrue(cluster.node(2).counters.snapshot().getOrDefault("log.truncations", 99L) <= 4);
     }
 
-    // RP-04, KAFKA-7415: epochs in which nobody wrote are known all the same, so that a follower with a tail of one
-    // that nobody else has is told where to cut it.
+    // RP-04, KAFKA-7415: empty epochs also determine the truncation offset.
     @Test
     void shouldKnowWhereEpochsWithoutRecordsBegan() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
@@ -421,8 +417,8 @@ class LaneDivergenceTest extends LaneFixture {
         assertSameLog(pid, 1, 1, 2, 3);
     }
 
-    // RP-08, KAFKA-9491: the follower has an old tail and ends below the leader's log start. It begins anew there, and
-    // leads before it has heard of any high watermark.
+    // RP-08, KAFKA-9491: a follower restarts at the leader's log start and is elected before it receives a high
+    // watermark.
     @Test
     void shouldServeFromTheLogStartRightAfterItBeganThere() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
@@ -452,9 +448,9 @@ class LaneDivergenceTest extends LaneFixture {
         assertEquals(List.of("first"), b.reply(read).values());
     }
 
-    // RP-15, KAFKA-2143: F believes that A leads, but A does not, and has a shorter log. F cuts nothing.
+    // RP-15, KAFKA-2143: F fetches from A, which is not the leader and has a shorter log.
     @Test
-    void shouldCutNothingByTheWordOfOneWhoDoesNotLead() {
+    void shouldTruncateNothingOnAReplyFromANonLeader() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         cluster.advanceMs(1000);
         produce(client, pid, ALL, "common");
@@ -464,7 +460,7 @@ class LaneDivergenceTest extends LaneFixture {
             produce(b, pid, ALL, "later");
         }
         assertEquals(5, cluster.node(3).log(pid).logEndOffset());
-        // Only F hears of the next epoch; then A hears of a still later one, in which it follows.
+        // Only F learns the next epoch; A then learns a later one in which it follows.
         tellOnly(cluster.electing(pid, 1, 1), pid, 3);
         cluster.advanceMs(500);
         assertEquals(5, cluster.node(3).log(pid).logEndOffset());

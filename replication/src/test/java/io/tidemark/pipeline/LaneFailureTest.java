@@ -48,16 +48,16 @@ class LaneFailureTest extends LaneFixture {
         assertEquals(ErrorCode.INTERNAL, client.reply(produce).code());
         assertEquals(ErrorCode.INTERNAL, client.reply(consume).code());
         assertEquals(ErrorCode.INTERNAL, client.reply(offsets).code());
-        // Ring events go on draining, so that nobody who publishes is stuck.
+        // The ring keeps draining, so publishers are not blocked.
         for (int i = 0; i < 3 * LaneLimits.RING_SIZE; i++) {
             assertTrue(node.proxy().peerDead(3, 1));
             node.step();
         }
     }
 
-    // A follower is given a leader that has died meanwhile, and cannot reach it: that starts a look at its port, too.
+    // A leader that died before the first connection must be probed too.
     @Test
-    void shouldTellOfALeaderThatRejectsTheFirstConnection() {
+    void shouldReportALeaderThatRejectsTheFirstConnection() {
         LaneNode follower = cluster.node(2);
         PartitionId other = cluster.create(1, 1, 3);
         PartitionState state =
@@ -74,8 +74,7 @@ class LaneFailureTest extends LaneFixture {
                 follower.conductor.lost::toString);
     }
 
-    // Something refuses connections in the name of a follower that lives: its leader drops it. Nothing is appended, and
-    // yet it names the partition again, and is in sync again.
+    // A live follower is wrongly reported dead. It fetches the idle partition again and rejoins.
     @Test
     void shouldTakeAFollowerBackThatWasDroppedByMistakeWhileNothingIsAppended() {
         int before = cluster.state(pid).partitionEpoch();
@@ -165,7 +164,6 @@ class LaneFailureTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(pending).code());
     }
 
-    // The ring takes as many events as it has slots, refuses one more, and takes it after the lane has run.
     @Test
     void shouldRejectAnEventWhenTheRingIsFull() {
         LaneProxy proxy = cluster.node(1).proxy();
@@ -189,9 +187,9 @@ class LaneFailureTest extends LaneFixture {
         assertEquals(0, node.step());
     }
 
-    // PL-03: closing answers what waits, closes the connections, and later events are refused; closing twice is fine.
+    // PL-03: closing fails pending requests, closes connections, rejects later events and is idempotent.
     @Test
-    void shouldAnswerEverythingWhenTheLaneIsClosed() {
+    void shouldFailPendingRequestsWhenTheLaneIsClosed() {
         LaneNode node = cluster.node(1);
         cluster.node(3).transport().frozen = true;
         long pending = client.produce(pid, 0, ALL, "a");

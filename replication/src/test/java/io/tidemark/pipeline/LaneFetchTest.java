@@ -186,10 +186,9 @@ class LaneFetchTest {
                 .orElseThrow();
     }
 
-    // RP-23, DLedger #331: an answer is held up on its way until the follower has given up waiting, asked anew and got
-    // newer answers; then it comes. The follower goes on from the real end of its log.
+    // RP-23, DLedger #331: the follower must continue from its actual log end.
     @Test
-    void shouldGoOnWhenAnAnswerComesAfterItsTimeOutAndAfterNewerOnes() {
+    void shouldContinueWhenAReplyComesAfterItsTimeOutAndAfterNewerOnes() {
         PartitionId pid = createAll().get(0);
         LaneClient client = connect();
         FakeNetwork.FakeConnection slow = connectionOfFollower();

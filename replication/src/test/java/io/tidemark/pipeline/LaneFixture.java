@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What most tests of lanes begin with: three brokers in one thread, and a client of the first. */
+/** Three brokers on one thread, and a client of the first. */
 abstract class LaneFixture {
     static final int ALL = AppendStage.ACKS_ALL;
     static final int LEADER = AppendStage.ACKS_LEADER;
@@ -27,7 +27,7 @@ abstract class LaneFixture {
         client = connect(1);
     }
 
-    /** How the lanes are made; for tests that need other ones. */
+    /** Override to change the lane settings. */
     LaneNode.Settings settings() {
         return LaneNode.Settings.defaults();
     }
@@ -41,7 +41,7 @@ abstract class LaneFixture {
         LaneClient made = cluster.client();
         made.connect("node" + broker, cluster.node(broker).transport().port());
         cluster.run();
-        assertEquals(ErrorCode.NONE, made.greeting);
+        assertEquals(ErrorCode.NONE, made.helloCode);
         return made;
     }
 

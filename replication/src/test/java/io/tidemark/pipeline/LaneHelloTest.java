@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the lane makes of a connection's first message, and what it forwards. */
+/** Handshakes and request forwarding. */
 class LaneHelloTest {
     private static final int VERSION = FrameDescriptor.PROTOCOL_VERSION;
 
@@ -40,7 +40,7 @@ class LaneHelloTest {
         cluster.close();
     }
 
-    private LaneClient greet(Role role, int version, int lane, String clusterId) {
+    private LaneClient handshake(Role role, int version, int lane, String clusterId) {
         LaneClient client = cluster.client().hello(role, version, lane, clusterId);
         client.connect("node1", cluster.node(1).transport().port());
         cluster.run();
@@ -51,33 +51,31 @@ class LaneHelloTest {
     @Test
     void shouldCheckEachPartOfAHello() {
         String id = LaneCluster.CLUSTER_ID;
-        assertEquals(ErrorCode.NONE, greet(Role.CLIENT, VERSION, 0, "").greeting);
-        assertEquals(ErrorCode.NONE, greet(Role.CLIENT, VERSION, 0, id).greeting);
-        assertEquals(ErrorCode.NONE, greet(Role.FOLLOWER, VERSION, 0, id).greeting);
-        assertEquals(ErrorCode.NONE, greet(Role.PROBE, VERSION, 0, id).greeting);
-        LaneClient version = greet(Role.CLIENT, VERSION + 1, 0, id);
-        assertEquals(ErrorCode.UNSUPPORTED_VERSION, version.greeting);
+        assertEquals(ErrorCode.NONE, handshake(Role.CLIENT, VERSION, 0, "").helloCode);
+        assertEquals(ErrorCode.NONE, handshake(Role.CLIENT, VERSION, 0, id).helloCode);
+        assertEquals(ErrorCode.NONE, handshake(Role.FOLLOWER, VERSION, 0, id).helloCode);
+        assertEquals(ErrorCode.NONE, handshake(Role.PROBE, VERSION, 0, id).helloCode);
+        LaneClient version = handshake(Role.CLIENT, VERSION + 1, 0, id);
+        assertEquals(ErrorCode.UNSUPPORTED_VERSION, version.helloCode);
         assertTrue(version.closed);
-        assertEquals(ErrorCode.WRONG_CLUSTER, greet(Role.CLIENT, VERSION, 0, "another").greeting);
-        assertEquals(ErrorCode.WRONG_CLUSTER, greet(Role.FOLLOWER, VERSION, 0, "").greeting);
-        assertEquals(ErrorCode.INVALID_REQUEST, greet(Role.FOLLOWER, VERSION, 1, id).greeting);
+        assertEquals(ErrorCode.WRONG_CLUSTER, handshake(Role.CLIENT, VERSION, 0, "another").helloCode);
+        assertEquals(ErrorCode.WRONG_CLUSTER, handshake(Role.FOLLOWER, VERSION, 0, "").helloCode);
+        assertEquals(ErrorCode.INVALID_REQUEST, handshake(Role.FOLLOWER, VERSION, 1, id).helloCode);
     }
 
-    // Without a registration nobody but clients is greeted.
     @Test
     void shouldRejectBrokersWhileNotRegistered() {
         cluster.node(1).proxy().fence("session lost");
         cluster.run();
         String id = LaneCluster.CLUSTER_ID;
-        assertEquals(ErrorCode.COORDINATION_LOST, greet(Role.FOLLOWER, VERSION, 0, id).greeting);
-        assertEquals(ErrorCode.COORDINATION_LOST, greet(Role.PROBE, VERSION, 0, id).greeting);
-        assertEquals(ErrorCode.NONE, greet(Role.CLIENT, VERSION, 0, id).greeting);
+        assertEquals(ErrorCode.COORDINATION_LOST, handshake(Role.FOLLOWER, VERSION, 0, id).helloCode);
+        assertEquals(ErrorCode.COORDINATION_LOST, handshake(Role.PROBE, VERSION, 0, id).helloCode);
+        assertEquals(ErrorCode.NONE, handshake(Role.CLIENT, VERSION, 0, id).helloCode);
     }
 
-    // A request for the controller is forwarded with its connection, and the answer finds its way back.
     @Test
-    void shouldForwardWhatTheConductorAnswers() {
-        LaneClient client = greet(Role.CLIENT, VERSION, 0, "");
+    void shouldForwardWhatTheConductorHandles() {
+        LaneClient client = handshake(Role.CLIENT, VERSION, 0, "");
         client.createTopic("orders");
         client.metadata("nothing");
         cluster.run();
@@ -96,10 +94,10 @@ class LaneHelloTest {
                 client.templates.subList(client.templates.size() - 1, client.templates.size()));
     }
 
-    // A request before the Hello, or states from somebody who is no controller: the connection is closed.
+    // A request before the Hello, and partition states from a peer that is not a controller.
     @Test
     void shouldCloseAConnectionThatBreaksTheProtocol() {
-        LaneClient client = greet(Role.CLIENT, VERSION, 0, "");
+        LaneClient client = handshake(Role.CLIENT, VERSION, 0, "");
         MessageWriter writer = new MessageWriter();
         UpdateStatesRequestEncoder request = writer.updateStatesRequest()
                 .correlationId(1)

@@ -10,7 +10,7 @@ import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** K-06: what lanes go on with when their brokers are told to continue without the coordination service. */
+/** K-06: lanes configured to continue during a coordination outage. */
 class LaneLeaseTest extends LaneFixture {
     private static final long PAST_LAG_MS = 2 * LaneCluster.LAG_NS / 1_000_000;
 
@@ -31,10 +31,9 @@ class LaneLeaseTest extends LaneFixture {
         return client.reply(id).code();
     }
 
-    // R=3, minIsr=2, nobody has a session: acks ALL and reads go on; what would rest on the leader alone does not, nor
-    // does it say where the partition ends, since a later leader may have said more.
+    // R=3, minIsr=2, no sessions: acks ALL and reads continue. Weaker acks and offsets requests are rejected.
     @Test
-    void shouldGoOnWithAcksAllOnly() {
+    void shouldContinueWithAcksAllOnly() {
         PartitionId pid = three();
         leases(false);
         assertEquals(ErrorCode.NONE, produce(pid, ALL));
@@ -49,7 +48,7 @@ class LaneLeaseTest extends LaneFixture {
         assertEquals(1, cluster.node(2).log(pid).logEndOffset());
     }
 
-    // A leader that is its whole ISR, with minIsr=1: nobody else would know of what it acknowledges.
+    // With minIsr=1 and no follower, nothing could fence a stale leader.
     @Test
     void shouldStopWhereTheLeaderIsAloneInTheIsr() {
         PartitionId alone = cluster.create(1, 1, 1);
@@ -65,8 +64,7 @@ class LaneLeaseTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, produce(alone, ALL));
     }
 
-    // A member that dies in the outage stays in the ISR, which nobody can write: what is produced waits for it, and is
-    // acknowledged when the ISR may shrink again.
+    // A member that fails during the outage blocks commits until the ISR can be written again.
     @Test
     void shouldLeaveTheIsrAsItIs() {
         PartitionId pid = three();
@@ -83,7 +81,7 @@ class LaneLeaseTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(waiting).code());
     }
 
-    // K-01: the broker has begun a new life, but its lane has not heard of the end of the last one yet.
+    // K-01: the broker has a new incarnation, but its lane has not been fenced yet.
     @Test
     void shouldAcknowledgeNothingByARoleOfAnEarlierIncarnation() {
         PartitionId pid = cluster.create(1, 1, 1);

@@ -59,9 +59,9 @@ class LaneLimitsTest {
         return ids;
     }
 
-    // One short of the limit the connection is read; at the limit it is not, and nothing fails; all are answered later.
+    // Reading pauses exactly at the limit, and all requests succeed later.
     @Test
-    void shouldStopReadingAConnectionAtTheLimitOfUnansweredRequests() {
+    void shouldStopReadingAConnectionAtTheLimitOfPendingRequests() {
         LaneClient client = connect();
         cluster.node(2).transport().frozen = true;
         List<Long> ids = produce(client, PENDING_PER_CONNECTION - 1);
@@ -77,7 +77,7 @@ class LaneLimitsTest {
         assertEquals(ids, client.order);
     }
 
-    // The lane's limit of pending requests over several connections: one past it is refused, nothing is appended.
+    // The limit applies across connections.
     @Test
     void shouldRejectARequestPastTheLanesLimit() {
         cluster.node(2).transport().frozen = true;
@@ -93,7 +93,6 @@ class LaneLimitsTest {
         assertEquals(1L, cluster.node(1).counters.snapshot().get("requests.refused"));
     }
 
-    // Parked reads: at the limit they wait, one past it is told to come again.
     @Test
     void shouldRejectAParkedReadPastTheLimit() {
         LaneClient client = connect();
@@ -112,16 +111,15 @@ class LaneLimitsTest {
     @Test
     void shouldCloseAConnectionPastTheLimit() {
         for (int i = 1; i < CONNECTIONS; i++) {
-            assertEquals(ErrorCode.NONE, connect().greeting, "connection " + i);
+            assertEquals(ErrorCode.NONE, connect().helloCode, "connection " + i);
         }
         LaneClient past = connect();
         assertTrue(past.closed);
         cluster.clients.get(0).connection().close();
         cluster.run();
-        assertEquals(ErrorCode.NONE, connect().greeting);
+        assertEquals(ErrorCode.NONE, connect().helloCode);
     }
 
-    // A client that takes nothing is not read until it does.
     @Test
     void shouldStopReadingAConnectionThatTakesNothing() {
         LaneClient client = connect();
@@ -137,7 +135,6 @@ class LaneLimitsTest {
         assertEquals(4, cluster.node(1).log(pid).logEndOffset());
     }
 
-    // Bad limits are named.
     @Test
     void shouldCheckLimits() {
         IllegalArgumentException e =

@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A broker's lane without a broker: real stages and logs, a network in memory, stepped by the test's thread. */
 final class LaneNode {
-    /** What tests vary. */
     record Settings(LaneLimits limits, FetchConfig fetch, boolean continuesAcksAll) {
         static Settings defaults() {
             return new Settings(LaneLimits.defaults(), FetchConfig.defaults(), false);
@@ -39,12 +38,12 @@ final class LaneNode {
     private FakeNetwork.@Nullable FakeTransport transport;
     long incarnation;
     boolean leaseValid = true;
-    /** The life that has the lease; -1 for whichever asks. */
+    /** The incarnation that holds the lease, or -1 for any. */
     long leasedIncarnation = -1;
     /** Whether the sync agent is stepped with the lane. */
     boolean syncs = true;
-    /** Opens the log in a folder. */
-    Function<Path, Log> opener = folder -> Log.open(folder, LogConfig.defaults());
+
+    Function<Path, Log> opener = directory -> Log.open(directory, LogConfig.defaults());
 
     @Nullable
     Throwable throwOnLease;
@@ -115,7 +114,7 @@ final class LaneNode {
                 new ConnectionHandoff(1));
     }
 
-    private boolean lease(long life) {
+    private boolean lease(long candidate) {
         if (leaseCalls++ == throwAtLeaseCall) {
             Throwable cause = throwOnLease;
             if (cause instanceof Error error) {
@@ -124,7 +123,7 @@ final class LaneNode {
                 throw exception;
             }
         }
-        return leaseValid && (leasedIncarnation < 0 || leasedIncarnation == life);
+        return leaseValid && (leasedIncarnation < 0 || leasedIncarnation == candidate);
     }
 
     /** Applies a record, opening the log if this broker is a replica and has none open. */
@@ -149,7 +148,8 @@ final class LaneNode {
         log(pid).close();
         logs.remove(pid);
         handles.remove(pid);
-        opener = folder -> Log.open(folder.resolveSibling(folder.getFileName() + "-new"), LogConfig.defaults());
+        opener =
+                directory -> Log.open(directory.resolveSibling(directory.getFileName() + "-new"), LogConfig.defaults());
     }
 
     int step() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** A leader of whose end everybody has heard but itself, and a change of role that does not get through. */
+/** Stale leaders and delayed role changes. */
 class LaneOwnershipTest extends LaneFixture {
     private PartitionId pid;
 
@@ -19,8 +19,8 @@ class LaneOwnershipTest extends LaneFixture {
         pid = three();
     }
 
-    /** Has all but the old leader hear of the next one. */
-    private void electBehindItsBack() {
+    /** Sends the election to every broker except the old leader. */
+    private void electWithoutNotifyingLeader() {
         PartitionState next = cluster.electing(pid, 2, 2, 3);
         cluster.states.put(pid, next);
         cluster.node(2).apply(pid, next);
@@ -28,12 +28,11 @@ class LaneOwnershipTest extends LaneFixture {
         cluster.run();
     }
 
-    // R=3, minIsr=2: the partition was taken from its leader, which is cut off from coordination only. Its clients
-    // still reach it: what waits for others is not acknowledged, and nothing at all once its lease has ended.
+    // R=3, minIsr=2: the old leader is isolated from coordination but still reachable by clients.
     @Test
     @DisplayName("CO-14: shouldAcknowledgeNothingAfterItsLeaseAndNothingThatOthersLack")
     void shouldAcknowledgeNothingAfterItsLeaseAndNothingThatOthersLack() {
-        electBehindItsBack();
+        electWithoutNotifyingLeader();
         long waiting = client.produce(pid, 0, ALL, "a");
         cluster.run();
         assertFalse(client.isReplied(waiting));
@@ -50,8 +49,7 @@ class LaneOwnershipTest extends LaneFixture {
         assertEquals(0, cluster.node(2).log(pid).logEndOffset());
     }
 
-    // The record that deposes a leader does not get through while the lane has no room: the old epoch remains whole.
-    // Told again, the change is complete, and telling it once more changes nothing.
+    // A full ring rejects the new state. A retry applies it completely, and a duplicate has no effect.
     @Test
     @DisplayName("CO-13: shouldKeepTheOldEpochOrTakeTheNewOneWhole")
     void shouldKeepTheOldEpochOrTakeTheNewOneWhole() {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What brokers know of idempotent producers after restarts, elections, deletions and long silence. */
+/** Idempotent producer state across restarts, elections, retention and idle periods. */
 class LaneProducerTest extends LaneFixture {
     private static final long HOUR_NS = 3_600_000_000_000L;
     private static final int PRODUCER = 7;
@@ -34,15 +34,14 @@ class LaneProducerTest extends LaneFixture {
         cluster.run();
     }
 
-    // CL-05, KAFKA-7692: batches of 1 to 5 records around 2147483647; the leader changes at the wrap, and every broker
-    // restarts after it. Whoever leads knows each batch, and takes the next one.
+    // CL-05, KAFKA-7692: the leader changes at sequence 2147483647, and then every broker restarts.
     @Test
     void shouldKnowRepetitionsAroundTheWrapAfterElectionsAndRestarts() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         cluster.advanceMs(1000);
         List<byte[]> batches = new ArrayList<>();
         int sequence = Integer.MAX_VALUE - 5;
-        // A producer begins at 0. This one has sent the rest of its numbers elsewhere in the test's imagination.
+        // A producer must start at 0; the test then skips ahead.
         assertStored(0, send(client, pid, client.batch(PRODUCER, 0, 0, "first")));
         cluster.nodes.forEach(node -> Objects.requireNonNull(node.handles.get(pid))
                 .producers()
@@ -76,8 +75,8 @@ class LaneProducerTest extends LaneFixture {
         assertStored(offset, send(connect(3), pid, client.batch(PRODUCER, 0, sequence, "next")));
     }
 
-    // CL-09, KAFKA-5793, redpanda #22670: all records of the producer are deleted, and the leader becomes one that
-    // never had them. Its next batch is refused as one of an unknown producer, not as a gap; a new epoch goes on.
+    // CL-09, KAFKA-5793, redpanda #22670: the new leader never had the producer's deleted records. It reports an
+    // unknown producer, not a gap, and accepts a new producer epoch.
     @Test
     void shouldTellAnUnknownProducerFromAGap() {
         PartitionId pid = cluster.create(0, 1, 1, 2);
@@ -89,7 +88,7 @@ class LaneProducerTest extends LaneFixture {
         assertStored(1, send(client, pid, client.batch(PRODUCER, 0, 1, "b")));
         assertStored(2, send(client, pid, client.batch(-1, -1, -1, "other")));
         cluster.node(1).log(pid).deleteRecordsBefore(2);
-        // Who deleted records still knows whose they were.
+        // The broker that deleted the records keeps the producer state.
         assertStored(1, send(client, pid, client.batch(PRODUCER, 0, 1, "b")));
         assertEquals(
                 ErrorCode.OUT_OF_ORDER_SEQUENCE,

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A lane gives a partition up whose topic is deleted. */
+/** Releasing the partitions of a deleted topic. */
 class LaneReleaseTest extends LaneFixture {
     private static final int LONG_MS = 60_000;
 
@@ -23,10 +23,9 @@ class LaneReleaseTest extends LaneFixture {
         doomed = three();
     }
 
-    // A produce that waits for commits and a read that waits for records are answered, not left to their time-outs;
-    // what comes later finds no such topic; the log is given up, so that another thread may close it.
+    // Pending requests fail immediately, later ones get UNKNOWN_TOPIC, and another thread can take over the log.
     @Test
-    void shouldAnswerWhatWaitsAndGiveTheLogUp() {
+    void shouldFailPendingRequestsAndReleaseTheLog() {
         cluster.node(2).transport().frozen = true;
         cluster.node(3).transport().frozen = true;
         long produce = client.produce(doomed, 0, ALL, "a");
@@ -46,7 +45,7 @@ class LaneReleaseTest extends LaneFixture {
         cluster.run();
         assertEquals(ErrorCode.UNKNOWN_TOPIC, client.reply(late).code());
         assertEquals(1, cluster.node(1).log(doomed).logEndOffset());
-        // Refused if this thread, which runs the lane, still owned it.
+        // This would fail if the lane's thread still owned the log.
         CompletableFuture.runAsync(() -> cluster.node(1).log(doomed).truncateTo(0))
                 .join();
     }
@@ -70,7 +69,6 @@ class LaneReleaseTest extends LaneFixture {
         assertFalse(client.isReplied(lost));
     }
 
-    // What the lane never had, or has released before, is released at once.
     @Test
     void shouldReleaseWhatItDoesNotHave() {
         AtomicInteger released = new AtomicInteger();

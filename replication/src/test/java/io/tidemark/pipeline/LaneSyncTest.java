@@ -23,9 +23,9 @@ import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
 
-/** Topics whose records count when they are forced: who waits for whose disk, and what a slow or a bad disk does. */
+/** FSYNCED topics with healthy, slow and failing disks. */
 class LaneSyncTest extends LaneFixture {
-    private PartitionId forced(int number) {
+    private PartitionId fsynced(int number) {
         PartitionId pid = cluster.create(number, 2, Durability.FSYNCED, 1, 2, 3);
         cluster.advanceMs(1000);
         return pid;
@@ -41,10 +41,10 @@ class LaneSyncTest extends LaneFixture {
         return cluster.node(broker).log(pid).flushedOffset();
     }
 
-    // R=3, all live: what is acknowledged is on three disks, and nobody needs a later append or time for that.
+    // R=3: the acknowledgement needs neither a later append nor a timer.
     @Test
-    void shouldAcknowledgeWhenAllOfTheIsrHaveForcedTheBatch() {
-        PartitionId pid = forced(0);
+    void shouldAcknowledgeWhenAllOfTheIsrHaveFsyncedTheBatch() {
+        PartitionId pid = fsynced(0);
         long first = client.produce(pid, 0, ALL, "a", "b");
         cluster.run();
         assertEquals(ErrorCode.NONE, client.reply(first).code());
@@ -56,10 +56,9 @@ class LaneSyncTest extends LaneFixture {
         }
     }
 
-    // The followers have forced, the leader has not.
     @Test
-    void shouldNotAcknowledgeBeforeTheLeaderHasForced() {
-        PartitionId pid = forced(0);
+    void shouldNotAcknowledgeBeforeTheLeaderHasFsynced() {
+        PartitionId pid = fsynced(0);
         cluster.node(1).syncs = false;
         long all = client.produce(pid, 0, ALL, "a");
         cluster.run();
@@ -75,10 +74,10 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(all).code());
     }
 
-    // One follower has the batch and has not forced it; acks LEADER do not wait for any disk.
+    // Acks LEADER does not wait for any fsync.
     @Test
-    void shouldNotAcknowledgeBeforeEachFollowerOfTheIsrHasForced() {
-        PartitionId pid = forced(0);
+    void shouldNotAcknowledgeBeforeEachFollowerOfTheIsrHasFsynced() {
+        PartitionId pid = fsynced(0);
         cluster.node(3).syncs = false;
         long all = client.produce(pid, 0, ALL, "a");
         long leader = client.produce(pid, 0, LEADER, "b");
@@ -96,10 +95,9 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(2, cluster.node(1).gauge(pid).highWatermark());
     }
 
-    // A follower whose disk stands still leaves the ISR by the lag rule, and joins again when its disk goes on.
     @Test
-    void shouldDropAFollowerWhoseDiskStandsStillAndTakeItBack() {
-        PartitionId pid = forced(0);
+    void shouldDropAFollowerWhoseDiskStallsAndTakeItBack() {
+        PartitionId pid = fsynced(0);
         cluster.node(3).syncs = false;
         long all = client.produce(pid, 0, ALL, "a");
         cluster.advanceMs(LaneCluster.LAG_NS / 1_000_000 + 1000);
@@ -112,10 +110,10 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(3, cluster.state(pid).isr().size());
     }
 
-    // A steady writer and a disk that forces once in a second: nobody leaves the ISR over twice the lag time.
+    // One fsync per second under steady appends, for twice the lag time.
     @Test
     void shouldKeepFollowersInSyncWhoseDisksAreSlow() {
-        PartitionId pid = forced(0);
+        PartitionId pid = fsynced(0);
         int ticks = (int) (2 * LaneCluster.LAG_NS / 100_000_000L);
         for (int tick = 0; tick < ticks; tick++) {
             syncs(tick % 10 == 0);
@@ -128,11 +126,11 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(ticks, cluster.node(1).gauge(pid).highWatermark());
     }
 
-    // What is appended while a force has not begun goes with it: many batches of many partitions, one force for each.
+    // Group commit: one fsync per partition covers many batches.
     @Test
-    void shouldForceEachLogOnceForAllThatWasAppendedMeanwhile() {
-        PartitionId one = forced(0);
-        PartitionId two = forced(1);
+    void shouldFsyncEachLogOnceForAllThatWasAppendedMeanwhile() {
+        PartitionId one = fsynced(0);
+        PartitionId two = fsynced(1);
         syncs(false);
         for (int i = 0; i < 10; i++) {
             client.produce(one, 0, ALL, "a" + i);
@@ -146,10 +144,10 @@ class LaneSyncTest extends LaneFixture {
         assertFalse(cluster.node(1).agent().sync().isAwaited());
     }
 
-    // Somebody else, as maintenance, forces a log while its follower is held back: the follower asks all the same.
+    // Maintenance flushes the log while the follower is paused.
     @Test
-    void shouldGoOnWhenSomebodyElseForcedTheLog() {
-        PartitionId pid = forced(0);
+    void shouldContinueWhenAnotherThreadFsyncedTheLog() {
+        PartitionId pid = fsynced(0);
         syncs(false);
         long all = client.produce(pid, 0, ALL, "a");
         cluster.run();
@@ -162,10 +160,10 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(ErrorCode.NONE, client.reply(all).code());
     }
 
-    // A leader steps down while the followers' forces are under way; both forces still find their place.
+    // The followers' fsyncs are in flight during the election.
     @Test
-    void shouldAcknowledgeInTheNextEpochWhenTheLeaderChangesDuringAForce() {
-        PartitionId pid = forced(0);
+    void shouldAcknowledgeInTheNextEpochWhenTheLeaderChangesDuringAnFsync() {
+        PartitionId pid = fsynced(0);
         syncs(false);
         client.produce(pid, 0, LEADER, "a", "b");
         cluster.run();
@@ -183,9 +181,8 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(3, flushedOffset(1, pid));
     }
 
-    // One replica: it commits by itself, once it has forced.
     @Test
-    void shouldCommitAloneOnlyWhenItHasForced() {
+    void shouldCommitAloneOnlyWhenItHasFsynced() {
         PartitionId pid = cluster.create(5, 1, Durability.FSYNCED, 1);
         cluster.node(1).syncs = false;
         long all = client.produce(pid, 0, ALL, "a");
@@ -199,11 +196,11 @@ class LaneSyncTest extends LaneFixture {
     // Topics of both kinds on one connection: the one that waits for a disk holds up nothing of the other.
     @Test
     void shouldNotHoldUpTopicsThatDoNotWaitForTheDisk() {
-        PartitionId forced = forced(0);
+        PartitionId fsynced = fsynced(0);
         PartitionId copied = cluster.create(1, 2, 1, 2, 3);
         cluster.advanceMs(1000);
         syncs(false);
-        long waits = client.produce(forced, 0, ALL, "a");
+        long waits = client.produce(fsynced, 0, ALL, "a");
         long first = client.produce(copied, 0, ALL, "b");
         cluster.run();
         long second = client.produce(copied, 0, ALL, "c");
@@ -214,12 +211,11 @@ class LaneSyncTest extends LaneFixture {
         assertEquals(0, flushedOffset(1, copied));
     }
 
-    // More logs than the agent has room for: the rest waits in the lane, and all are forced.
     @Test
-    void shouldForceMoreLogsThanTheAgentHasRoomFor() {
+    void shouldFsyncMoreLogsThanTheAgentHasRoomFor() {
         LaneProxy closed = new LaneProxy(new LaneRing(8, new LaneWaker()));
         SyncAgent agent = new SyncAgent("sync", closed);
-        PartitionId pid = forced(0);
+        PartitionId pid = fsynced(0);
         LaneNode node = cluster.node(1);
         LogHandle handle = new LogHandle(node.log(pid), new ProducerTable(), -1, new PartitionGauge());
         LanePartition partition = new LanePartition(pid, handle);
@@ -230,10 +226,10 @@ class LaneSyncTest extends LaneFixture {
         requests.add(partition);
         requests.send();
         assertFalse(agent.offer(partition));
-        // The ring has eight slots: eight answers, one more that waits, and nothing more is forced.
+        // Eight results fill the ring, a ninth waits, and the agent pauses.
         assertEquals(9, agent.doWork());
         assertEquals(0, agent.doWork());
-        // Who watches the disk sees how far it came, and that more is to come.
+        // The watchdog can see both the progress and the backlog.
         assertEquals(8, agent.replies());
         assertTrue(agent.isAwaited());
         requests.send();
@@ -243,15 +239,15 @@ class LaneSyncTest extends LaneFixture {
         assertFalse(agent.offer(partition));
     }
 
-    // Disk: the force fails once; that replica serves no more, and nothing of its log is promised.
+    // A single failed fsync takes the replica offline.
     @Test
-    void shouldFenceThePartitionWhenTheLeaderCannotForce() throws IOException {
+    void shouldFenceThePartitionWhenTheLeaderCannotFsync() throws IOException {
         assertFencedAfterFailedForce(1);
     }
 
-    // Disk: the force fails once on a follower: it leaves the ISR by lag, and the leader goes on without it.
+    // The follower is removed for lag, and the leader continues.
     @Test
-    void shouldFenceThePartitionWhenAFollowerCannotForce() throws IOException {
+    void shouldFenceThePartitionWhenAFollowerCannotFsync() throws IOException {
         assertFencedAfterFailedForce(3);
     }
 
@@ -268,8 +264,8 @@ class LaneSyncTest extends LaneFixture {
                     .segmentBytes(64 * 1024)
                     .batchBytesMax(4096)
                     .build();
-            node.opener = folder -> store.openLog(new TopicPartition("t", 0), new UUID(1, 1), config);
-            PartitionId pid = forced(0);
+            node.opener = logDirectory -> store.openLog(new TopicPartition("t", 0), new UUID(1, 1), config);
+            PartitionId pid = fsynced(0);
             PartitionState before = cluster.state(pid);
             disk.failNth(FaultyFileSystem.Call.FORCE, 1, new IOException("the disk is gone"));
             long all = client.produce(pid, 0, ALL, "a");

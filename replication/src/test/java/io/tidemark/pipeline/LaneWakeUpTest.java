@@ -53,7 +53,7 @@ class LaneWakeUpTest {
     @TempDir
     Path directory;
 
-    /** One meeting of a producer and a lane that is about to wait: a ring, and a count of wake-ups. */
+    /** One race between a producer and a lane that is about to park. */
     private static final class Meeting {
         final CountingTransport transport = new CountingTransport();
         final LaneWaker waker = new LaneWaker();
@@ -93,7 +93,7 @@ class LaneWakeUpTest {
             return true;
         }
 
-        /** Whether the lane would now wait for an event that is there, and makes ready for the next meeting. */
+        /** Returns whether the wake-up was lost, and resets for the next race. */
         boolean settle() {
             boolean lost = handled == 0 && transport.wakeUps == 0;
             look();
@@ -115,7 +115,7 @@ class LaneWakeUpTest {
 
         @Override
         public void park(long timeoutNs) {
-            // Nobody waits here.
+            // Never blocks.
         }
 
         @Override
@@ -139,8 +139,8 @@ class LaneWakeUpTest {
         }
     }
 
-    // Producer and lane go side by side along many rings: one publishes, the other falls asleep. At each, the lane must
-    // have seen the event or been woken. Without the fence between publish and flag, some in a million are lost.
+    // On each of many rings, one thread publishes while the other parks. The lane must see the event or be woken.
+    // Without the fence, a few wake-ups per million are lost.
     @Test
     @Timeout(60)
     void shouldNotSleepThroughAnEvent() throws InterruptedException {
@@ -230,7 +230,7 @@ class LaneWakeUpTest {
                 SystemNanoClock.INSTANCE,
                 conductor,
                 () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
-                new LeaseRule(life -> true, false),
+                new LeaseRule(incarnation -> true, false),
                 new LaneCounters(),
                 new ConnectionHandoff(1)));
     }

@@ -45,10 +45,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Parked fetches with all the threads that have a part in them: the lanes of a leader and of its follower with real
- * sockets, the agents that force their logs, a writer, and readers whose fetches are ended by data, by time and by
- * their own going, all at once. The writer goes on only when everybody has read everything, so that no later record
- * wakes who was forgotten, and neither does the end of a wait.
+ * Races data, timeouts and disconnects against parked fetches, with real threads and sockets. The writer waits until
+ * all readers have caught up, so a later record cannot hide a lost wake-up.
  */
 class ParkedFetchRaceTest {
     private static final int READERS = 4;
@@ -95,7 +93,7 @@ class ParkedFetchRaceTest {
                     SystemNanoClock.INSTANCE,
                     new FakeConductor(),
                     () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
-                    new LeaseRule(life -> true, false),
+                    new LeaseRule(incarnation -> true, false),
                     new LaneCounters(),
                     new ConnectionHandoff(1)));
             syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
@@ -107,7 +105,7 @@ class ParkedFetchRaceTest {
             assertTrue(lane.proxy().registered(self, LaneCluster.CLUSTER_ID));
         }
 
-        /** Room for few more fetches than can be parked at once: one that is not forgotten with its reader fills it. */
+        /** A tight limit, so that leaked parked fetches exhaust it. */
         private static LaneLimits limits() {
             LaneLimits usual = LaneLimits.defaults();
             return new LaneLimits(
@@ -182,8 +180,8 @@ class ParkedFetchRaceTest {
 
         final void connect() {
             client.connect("127.0.0.1", port);
-            await("greeted", () -> client.greeting != null);
-            assertEquals(ErrorCode.NONE, client.greeting);
+            await("handshake", () -> client.helloCode != null);
+            assertEquals(ErrorCode.NONE, client.helloCode);
         }
 
         final void pause() {
@@ -193,7 +191,7 @@ class ParkedFetchRaceTest {
         final void await(String what, BooleanSupplier condition) {
             long untilNs = System.nanoTime() + LOST_NS;
             while (!condition.getAsBoolean()) {
-                assertFalse(client.closed, "the lane, or a reply that nobody waits for, closed the connection");
+                assertFalse(client.closed, "the lane, or an unexpected reply, closed the connection");
                 assertTrue(System.nanoTime() - untilNs < 0, () -> "did not happen: " + what);
                 client.transport.park(TimeUnit.MILLISECONDS.toNanos(5));
             }
@@ -209,13 +207,13 @@ class ParkedFetchRaceTest {
     private static final class Ends {
         private int byData;
         private int byTime;
-        private int byGoing;
+        private int byDisconnect;
     }
 
-    /** Has several fetches parked at once, and now and then goes away from them. */
+    /** Parks several fetches at once and occasionally disconnects. */
     private final class Reader extends Visitor {
         private final List<Node> replicas;
-        private final boolean isForced;
+        private final boolean requiresFsync;
         private final Map<Long, Integer> asked = new HashMap<>();
         private final Set<Long> left = new HashSet<>();
         private final Ends ends = new Ends();
@@ -224,7 +222,7 @@ class ParkedFetchRaceTest {
         private Reader(int number, List<Node> replicas, Durability durability) {
             super(number, replicas.get(0).port());
             this.replicas = replicas;
-            this.isForced = durability.isForced();
+            this.requiresFsync = durability.requiresFsync();
         }
 
         private Ends readUntilOver() {
@@ -238,13 +236,13 @@ class ParkedFetchRaceTest {
                     leave();
                 } else {
                     await(
-                            "an answer to each of " + asked,
+                            "a reply to each of " + asked,
                             () -> asked.keySet().stream().allMatch(client::isReplied));
                     asked.forEach((id, waitMs) -> take(client.reply(id), waitMs));
                     asked.clear();
                 }
             }
-            assertTrue(left.stream().noneMatch(client::isReplied), "answered on another connection");
+            assertTrue(left.stream().noneMatch(client::isReplied), "replied on another connection");
             return ends;
         }
 
@@ -255,7 +253,7 @@ class ParkedFetchRaceTest {
             for (long id : asked.keySet()) {
                 if (!client.isReplied(id)) {
                     left.add(id);
-                    ends.byGoing++;
+                    ends.byDisconnect++;
                 }
             }
             asked.clear();
@@ -265,7 +263,7 @@ class ParkedFetchRaceTest {
         private void take(LaneClient.Reply reply, int waitMs) {
             assertEquals(ErrorCode.NONE, reply.code());
             if (reply.offsets().isEmpty()) {
-                assertTrue(waitMs < FOREVER_MS, "answered with nothing before its time");
+                assertTrue(waitMs < FOREVER_MS, "empty reply before the deadline");
                 ends.byTime++;
                 return;
             }
@@ -273,7 +271,7 @@ class ParkedFetchRaceTest {
             assertTrue(reply.first() <= position, () -> "a gap: position=" + position + ", reply=" + reply);
             assertTrue(reply.next() <= reply.highWatermark(), () -> "at or above its own high watermark: " + reply);
             for (Node replica : replicas) {
-                long held = isForced ? replica.log.flushedOffset() : replica.log.logEndOffset();
+                long held = requiresFsync ? replica.log.flushedOffset() : replica.log.logEndOffset();
                 assertTrue(
                         reply.next() <= held,
                         () -> "not committed: " + reply + ", held=" + held + " by " + replica.self);
@@ -285,12 +283,11 @@ class ParkedFetchRaceTest {
         }
     }
 
-    // R=2, both in sync: each fetch is answered once or forgotten with its connection, none with records that are not
-    // on both replicas, and none stays parked when its records are there.
+    // R=2: each fetch gets one prompt reply with only committed records, or is dropped with its connection.
     @ParameterizedTest
     @EnumSource(names = {"REPLICATED", "FSYNCED"})
     @Timeout(60)
-    void shouldAnswerEachParkedFetchOnceAndInTime(Durability durability) throws Exception {
+    void shouldReplyToEachParkedFetchOnceAndInTime(Durability durability) throws Exception {
         System.out.println("ParkedFetchRaceTest: seed=" + seed + "; to replay: mvn -pl replication -am test"
                 + " -Dtest=ParkedFetchRaceTest -Dsurefire.failIfNoSpecifiedTests=false -Dtidemark.seed=" + seed);
         ExecutorService executor = Executors.newFixedThreadPool(READERS);
@@ -315,7 +312,7 @@ class ParkedFetchRaceTest {
 
             int rounds = write(writer, state.leaderEpoch());
 
-            // Whoever is parked now gets this one, and finds that it is over.
+            // A final record wakes the parked readers so that they can exit.
             isOver = true;
             append(writer, state.leaderEpoch());
             Ends all = new Ends();
@@ -323,18 +320,18 @@ class ParkedFetchRaceTest {
                 Ends ends = reader.get();
                 all.byData += ends.byData;
                 all.byTime += ends.byTime;
-                all.byGoing += ends.byGoing;
+                all.byDisconnect += ends.byDisconnect;
             }
             System.out.println("ParkedFetchRaceTest: " + durability + ", rounds=" + rounds + ": fetches ended by data="
-                    + all.byData + ", by time=" + all.byTime + ", by their connection=" + all.byGoing);
-            assertTrue(rounds >= ROUNDS_MIN, () -> "not everybody read everything: rounds=" + rounds);
-            assertTrue(all.byData > 0 && all.byTime > 0 && all.byGoing > 0, "each end is tried");
+                    + all.byData + ", by time=" + all.byTime + ", by their connection=" + all.byDisconnect);
+            assertTrue(rounds >= ROUNDS_MIN, () -> "a reader did not catch up: rounds=" + rounds);
+            assertTrue(all.byData > 0 && all.byTime > 0 && all.byDisconnect > 0, "each end is tried");
         } finally {
             executor.shutdownNow();
         }
     }
 
-    /** Writes for a while; each time until everybody has read it. Gives how often that went well. */
+    /** Writes in rounds, each until all readers catch up, and returns the number of completed rounds. */
     private int write(Visitor writer, int leaderEpoch) throws InterruptedException {
         long beganNs = System.nanoTime();
         int rounds = 0;

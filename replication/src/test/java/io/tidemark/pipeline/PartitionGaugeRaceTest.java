@@ -10,13 +10,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** What a lane publishes of a partition, read by other threads meanwhile. */
+/** Concurrent reads of a partition gauge. */
 class PartitionGaugeRaceTest {
     private static final int BATCHES = 2_000_000;
     private static final int READERS = 2;
 
-    // Whoever reads the high watermark first and the log end then never sees records committed that are not there, as
-    // retention and descriptions rely on; and neither goes back.
+    // Retention and descriptions read the high watermark and then the log end. Neither may decrease.
     @Test
     void shouldNeverShowAHighWatermarkAboveTheLogEnd() throws Exception {
         PartitionGauge gauge = new PartitionGauge();

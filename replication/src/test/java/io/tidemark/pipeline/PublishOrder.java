@@ -21,9 +21,9 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.III_Result;
 
 /**
- * ST-30: a batch is published in the order bytes and index, log end, high watermark. Who looks in the other order while
- * a lane appends and commits sees nothing committed that is not in the log, and nothing in the log that cannot be read.
- * The outcome says whether the first held, whether the second held, and whether the log grew meanwhile.
+ * ST-30: a batch is published in the order bytes and index, log end, high watermark. A reader that uses the reverse
+ * order must find committed records in the log, and records in the log readable. The outcome has these two results and
+ * whether the log grew concurrently.
  */
 @JCStressTest
 @Outcome(
@@ -58,7 +58,7 @@ public class PublishOrder {
     private final long offset = log.logEndOffset();
     private final PartitionGauge gauge = new PartitionGauge();
 
-    /** A log that nobody else uses meanwhile. */
+    /** Takes a log for exclusive use. */
     private static Log take() {
         Log idle = IDLE.poll();
         return idle != null
@@ -76,9 +76,9 @@ public class PublishOrder {
         log.releaseOwnership();
     }
 
-    /** Looks at what is published last first, until all is there. */
+    /** Reads in reverse publication order until all records are visible. */
     @Actor
-    @SuppressWarnings("ThreadPriorityCheck") // Nothing depends on who runs; more is seen when both do.
+    @SuppressWarnings("ThreadPriorityCheck") // Yielding only increases the interleavings.
     public void read(III_Result result) {
         result.r1 = 1;
         result.r2 = 1;
@@ -110,7 +110,7 @@ public class PublishOrder {
         return found[0] == last;
     }
 
-    /** Gives the log to the next one. */
+    /** Returns the log to the pool. */
     @Arbiter
     public void leave() {
         if (log.logEndOffset() >= RECORDS_MAX) {

@@ -21,7 +21,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a broker deletes of its logs. */
+/** Retention on a broker. */
 final class RetentionLimitTest {
     @TempDir
     Path directory = Path.of("");
@@ -61,9 +61,9 @@ final class RetentionLimitTest {
         }
     }
 
-    // ST-16: others have filled the disk. Old segments go all the same, and what cannot be noted is noted later.
+    // ST-16: old segments are still deleted, and checkpoints are written later.
     @Test
-    void shouldGoOnWhenTheDiskIsFull() {
+    void shouldContinueWhenTheDiskIsFull() {
         FaultyFileSystem disk = new FaultyFileSystem();
         TopicPartition orders = new TopicPartition("orders", 0);
         LogConfig config = LogConfig.builder()
@@ -102,9 +102,9 @@ final class RetentionLimitTest {
         }
     }
 
-    // A broker is not lost because a hint cannot be noted; it is noted when the disk takes it again.
+    // A failed checkpoint is retried and does not stop the broker.
     @Test
-    void shouldGoOnWhenHintsCannotBeNoted() {
+    void shouldContinueWhenCheckpointsFail() {
         FaultyFileSystem disk = new FaultyFileSystem();
         TopicPartition orders = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(

@@ -171,7 +171,7 @@ class ClusterCommandsTest {
         CommandRun produced = withInput("x\n", "produce", "--topic", "placed", "--partition", "4");
         assertEquals(0, produced.exitCode(), produced.describe());
 
-        assertOneLine(on("topic", "add-partitions", "placed", "--total", "5"), "has so many partitions already");
+        assertOneLine(on("topic", "add-partitions", "placed", "--total", "5"), "already has this many partitions");
         assertOneLine(on("topic", "add-partitions", "placed", "--total", "2"), "partitions cannot be removed");
         assertOneLine(on("topic", "add-partitions", "absent", "--total", "2"), "unknown topic: topic=absent");
         assertOneLine(on("topic", "create", "far", "--assignment", "1,9"), "runningBrokers=[1]");
@@ -217,7 +217,7 @@ class ClusterCommandsTest {
         CommandRun json = on("topic", "describe", "kept", "--json");
         assertTrue(json.out().contains("\"config\":{\"retention.bytes\":-1}"), json.describe());
 
-        assertOneLine(on("topic", "alter", "kept", "--config", "retention.bytes=-1"), "configured like that already");
+        assertOneLine(on("topic", "alter", "kept", "--config", "retention.bytes=-1"), "already has these settings");
         assertOneLine(on("topic", "alter", "kept", "--config", "min.isr=2"), "choose 1 to 1");
         assertOneLine(on("topic", "alter", "kept", "--config", "colour=2"), "unknown setting: topic=kept");
         assertOneLine(on("topic", "alter", "kept", "--config", "retention.ms=x"), "must be a whole number");
