@@ -26,6 +26,7 @@ public final class DirectoryCheck {
             "cleaner-offset-checkpoint",
             "coordination",
             "lost+found",
+            "tidemark.metadata-checkpoint",
             DirectoryState.META,
             DirectoryState.STATE,
             DirectoryState.CLEAN_STOP,
