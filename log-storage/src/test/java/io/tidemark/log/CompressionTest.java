@@ -177,7 +177,8 @@ class CompressionTest {
         final Decompressor opener = new Decompressor(0, 1 << 20);
         final InvalidBatchException rejected =
                 assertThrows(InvalidBatchException.class, () -> opener.open(builder.buffer(), 0, builder.length()));
-        assertTrue(String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=1048576"), rejected.getMessage());
+        assertTrue(
+                String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=1048576"), rejected.getMessage());
         final int exact = (8 << 20) + 13;
         assertEquals(exact, new Decompressor(0, exact).open(builder.buffer(), 0, builder.length()));
         final Decompressor less = new Decompressor(0, exact - 1);
@@ -261,7 +262,8 @@ class CompressionTest {
         batch.put(new byte[] {(byte) 0x80, (byte) 0x80, (byte) 0x80, (byte) 0x80, 4, 0});
         final RecordBatch view = new RecordBatch().wrap(new UnsafeBuffer(bytes), 0, bytes.length);
         final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, view::records);
-        assertTrue(String.valueOf(rejected.getMessage()).contains("field=records, codec=snappy"), rejected.getMessage());
+        assertTrue(
+                String.valueOf(rejected.getMessage()).contains("field=records, codec=snappy"), rejected.getMessage());
     }
 
     // A leader opens what it is given: a compressed batch whose records contradict its header is refused.

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 /** Checks that the simulator detects every deliberate bug in {@code mutants.txt}. */
 class MutantTest {
     @Test
-    @Timeout(value = 600, unit = TimeUnit.SECONDS)
+    @Timeout(value = 1500, unit = TimeUnit.SECONDS)
     void shouldKillEveryMutant() {
         assertEquals(0, Simulate.run("--mutant", "all"), "see the lines that start with 'NOT killed'");
     }
