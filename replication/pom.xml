@@ -208,7 +208,7 @@
             <sourceFileInclude>io/tidemark/broker/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/client/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/migration/*.java</sourceFileInclude>
-            <sourceFileInclude>io/tidemark/wire/ErrorCode.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/wire/*.java</sourceFileInclude>
           </sourceFileIncludes>
         </configuration>
       </plugin>
