@@ -209,7 +209,9 @@ final class SimClient extends SimProcess {
             throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
         } catch (TidemarkException failure) {
             // Bit rot is reported to the consumer until the replica is repaired.
-            if (failure.reason() != ErrorCode.CORRUPT_BATCH || !cluster.oracle().hasRot()) {
+            // An embedded client also shares its broker's links, which a fault can corrupt.
+            boolean injected = cluster.oracle().hasRot() || cluster.network().wasCorruptedTowards(machine.host);
+            if (failure.reason() != ErrorCode.CORRUPT_BATCH || !injected) {
                 throw new SimViolation("I-11", "a consumer failed: " + failure.getMessage(), failure);
             }
         }

@@ -8,8 +8,10 @@ import io.tidemark.transport.TransportFactory;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -34,6 +36,8 @@ final class SimNetwork {
 
     /** The number of batches still to corrupt. */
     private final Map<String, Integer> corruptions = new TreeMap<>();
+
+    private final Set<String> corruptedReceivers = new HashSet<>();
     /** The position of the byte in the next batch whose lowest bit flips. */
     private final Map<String, Integer> bitChanges = new TreeMap<>();
     /** Paths on which a firewall refuses connections. */
@@ -100,10 +104,16 @@ final class SimNetwork {
     /** Flips a bit in each of the next batches, an error that TCP's checksum can miss. */
     void corrupt(String from, String to, int batches) {
         corruptions.put(from + ">" + to, batches);
+        corruptedReceivers.add(to);
     }
 
     void changeBit(String from, String to, int at) {
         bitChanges.put(from + ">" + to, at);
+        corruptedReceivers.add(to);
+    }
+
+    boolean wasCorruptedTowards(String host) {
+        return corruptedReceivers.contains(host);
     }
 
     /** Returns the position to corrupt in the batch being sent, or null. */
