@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A folder that is let go as the end of its process would do it. */
+/** Abandons a data directory as if its process had died. */
 class AbandonTest {
     private static final TopicPartition NAME = new TopicPartition("orders", 0);
     private static final UUID TOPIC_ID = new UUID(1, 2);
@@ -60,7 +60,7 @@ class AbandonTest {
         }
     }
 
-    // F05: a copy of the folder that was made some lives ago is brought back. It looks whole, and is not.
+    // F05: restores a copy of the directory from several incarnations ago. It looks complete but is stale.
     @Test
     void shouldNotCountAsIntactWhenTheDirectoryMissedLives() {
         FaultyFileSystem disk = new FaultyFileSystem();

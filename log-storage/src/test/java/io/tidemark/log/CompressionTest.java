@@ -266,7 +266,7 @@ class CompressionTest {
                 String.valueOf(rejected.getMessage()).contains("field=records, codec=snappy"), rejected.getMessage());
     }
 
-    // A leader opens what it is given: a compressed batch whose records contradict its header is refused.
+    // The leader decompresses each batch and rejects one whose records contradict its header.
     @ParameterizedTest
     @EnumSource(value = Compression.class, mode = Mode.EXCLUDE, names = "NONE")
     void shouldRejectACompressedBatchWithWrongRecords(Compression compression) {

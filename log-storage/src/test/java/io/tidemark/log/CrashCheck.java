@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What must be true of a folder that a {@link CrashScript} left in the middle. */
+/** Checks the invariants of a directory left by an interrupted {@link CrashScript}. */
 final class CrashCheck {
     private static final int EPOCHS = 10;
 
@@ -55,7 +55,7 @@ final class CrashCheck {
             assertTrue(topic.isEmpty() || topic.get().equals(script.topic), () -> what + ", came back: " + topic);
             final Log log = store.openLog(CrashScript.PARTITION, script.topic, script.config);
             first = checkedLines(log, what);
-            // No crash takes what was forced, so none may look as if somebody had (D-04, ST-29).
+            // A crash never loses fsynced data, so it must not be mistaken for external deletion (D-04, ST-29).
             assertEquals(0, log.recoveryReport().lostOffsets(), what);
             assertTrue(script.incarnation < 0 || store.life().storedSince() >= 0, what);
             if (script.mayBeGone && log.logEndOffset() == 0) {
@@ -200,7 +200,7 @@ final class CrashCheck {
         assertTrue(isRestarted || (script.start <= start && start <= script.startMax), () -> what + ", start=" + start);
     }
 
-    /** After a clean stop there is nothing in the folders but what belongs there. */
+    /** A clean shutdown leaves no unexpected files. */
     private static void checkTidy(Image image, boolean isEmpty, String what) throws IOException {
         for (final Path path : image.disk().list(image.directory())) {
             final String name = String.valueOf(path.getFileName());

@@ -196,7 +196,7 @@ final class CrashScript {
         truncatingTo = null;
     }
 
-    /** Deletes records for good, on request. */
+    /** Permanently deletes records on request. */
     void deleteBefore(long offset) {
         startMax = offset;
         assertEquals(offset, log().deleteRecordsBefore(offset));

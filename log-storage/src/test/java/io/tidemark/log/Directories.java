@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** Whole folders, for tests. */
+/** Directory utilities for tests. */
 final class Directories {
     private static final FileSystem MACHINE = new SystemFileSystem();
 

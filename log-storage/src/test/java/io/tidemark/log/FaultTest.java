@@ -125,7 +125,7 @@ class FaultTest {
         checkAfterFault(script, disk, fileSystem, "seed=" + seed + ", step=" + call + ", refused: " + rejected);
     }
 
-    /** The folder is opened again by the same machine; what is forced then survives a power failure. */
+    /** Reopens the directory on the same machine; data fsynced afterwards survives a power failure. */
     private static void checkAfterFault(CrashScript script, FileSystem disk, FaultyFileSystem fileSystem, String what)
             throws IOException {
         final List<String> found;
@@ -168,7 +168,7 @@ class FaultTest {
         return path -> path.toString().contains(part);
     }
 
-    // ST-08: after a failed force nobody is told that anything is durable, until the log was recovered.
+    // ST-08: after a failed fsync, nothing is reported as durable until the log is recovered.
     @Test
     void shouldNotBelieveAForceAfterAFailedOne() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);

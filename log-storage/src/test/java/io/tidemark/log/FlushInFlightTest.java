@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A force is under way on one thread, as a broker's sync agent makes it, and another thread does something else. */
+/** Runs operations while another thread, like a broker's sync agent, has an fsync in flight. */
 class FlushInFlightTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition USERS = new TopicPartition("users", 0);
@@ -191,7 +191,7 @@ class FlushInFlightTest {
         }
     }
 
-    /** Says why it was refused; null when it was not. */
+    /** Returns the reason for rejection, or null if accepted. */
     private static @Nullable String flush(Log log) {
         try {
             log.flush();

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only another process can show: a missing JVM flag, and a folder that is in use. */
+/** Cases that need a second process: a missing JVM flag and a locked directory. */
 class JvmFlagsTest {
     @TempDir
     Path directory;
@@ -49,7 +49,7 @@ class JvmFlagsTest {
         assertTrue(text.contains("--add-exports java.base/jdk.internal.misc=ALL-UNNAMED"), text);
     }
 
-    // A second process is refused while the folder is in use, and let in afterwards.
+    // A second process is rejected while the directory is in use and accepted afterwards.
     @Test
     void shouldRejectASecondProcess() throws IOException, InterruptedException {
         final List<String> flags = List.of("--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kafka's own classes, which nobody here wrote, read our folders, and we read theirs. */
+/** Uses Kafka's classes as an independent oracle: each side reads the other's directories. */
 class KafkaOracleTest {
     private static final LogConfig ONE_MEBIBYTE = LogConfig.builder()
             .segmentBytes(1 << 20)
