@@ -211,7 +211,7 @@ class BatchContentTest {
         return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
     }
 
-    // What a builder refuses at once, each with its limit.
+    // Inputs that the builder rejects immediately, each with its limit.
     @Test
     void shouldRejectWhatNoBatchMayHold() {
         final BatchBuilder builder = new BatchBuilder(200);
@@ -273,7 +273,7 @@ class BatchContentTest {
         assertTrue(builder.buffer().capacity() - builder.length() > BatchBuilder.sizeBound(-1, -1));
     }
 
-    // Each field of a record in turn says what cannot be; the checksum is right. A leader refuses and names the field.
+    // Makes each record field invalid in turn, with a valid checksum. The leader rejects the batch and names the field.
     @Test
     void shouldNameTheFieldThatIsWrong(@TempDir Path directory) {
         final BatchBuilder builder = new BatchBuilder(1000);

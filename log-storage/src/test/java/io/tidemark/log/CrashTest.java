@@ -7,8 +7,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Scripts of everything that a log and its folder do are stopped at every single step of their input and output; then
- * the recovery from that is stopped as well. Every image that a crash may leave must be recovered to what was promised.
+ * Crashes scripts of all log and directory operations at every I/O step, then crashes the recovery too. Every possible
+ * crash image must recover to a state that meets the guarantees given.
  */
 class CrashTest {
     private static final String SEED = "tidemark.crash.seed";

@@ -26,7 +26,7 @@ final class CrashWalk {
     final AtomicLong points = new AtomicLong();
     /** Steps of recoveries that were walked. */
     final AtomicLong secondPoints = new AtomicLong();
-    /** Folders that were recovered. */
+    /** Recovered directories. */
     final AtomicLong images = new AtomicLong();
 
     private static final Path DATA = Path.of("/data");

@@ -97,8 +97,7 @@ class DurabilityTest {
         }
     }
 
-    // What is gathered has its offsets at once, is seen by nobody before it is written, and is written by one call for
-    // each segment.
+    // Buffered batches get offsets immediately, are invisible to readers until written, and take one write per segment.
     @Test
     void shouldWriteGatheredBatchesByOneCall() {
         try (LogStore store = open(folder)) {
@@ -209,8 +208,8 @@ class DurabilityTest {
         }
     }
 
-    // ST-07: many threads append, and one of their writes fails half way while the others wait for their turn. All of
-    // them are refused, and all who come later; readers never see more than what was good before.
+    // ST-07: one write fails halfway while other threads wait to append. All waiting and later appends are rejected;
+    // readers see only the earlier valid data.
     @Test
     void shouldRejectAllWhoWaitWhileAWriteFails() throws InterruptedException {
         final AtomicBoolean isStalling = new AtomicBoolean();
@@ -263,8 +262,8 @@ class DurabilityTest {
         }
     }
 
-    // ST-08: no force after a failed one counts for the same bytes; the next opening writes them anew before anything
-    // is promised of them, in the same process or in the next one.
+    // ST-08: after a failed fsync, no later fsync counts for the same bytes. The next open, in this process or another,
+    // rewrites them before reporting them durable.
     @Test
     void shouldWriteAgainWhatAFailedForceMayHaveDropped() throws IOException {
         final LogConfig config = small(LogDurability.PAGE_CACHE).build();
@@ -387,7 +386,7 @@ class DurabilityTest {
                 thread.join();
             }
             assertEquals(null, failure.get());
-            // The log itself, and the folder's metadata at the first time.
+            // The log itself and, the first time, the directory's metadata.
             assertTrue(fileSystem.calls(Call.FORCE) - before <= 2, "forces=" + fileSystem.calls(Call.FORCE));
         }
     }

@@ -30,7 +30,7 @@ final class ForkedJvm implements AutoCloseable {
         this.output = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** Starts the main method of a class; a crash of the JVM leaves its report in a folder. */
+    /** Starts the main method of a class; a JVM crash leaves its report in a directory. */
     static ForkedJvm start(Path errors, Class<?> main, List<String> arguments) throws IOException {
         return start(List.of(), errors, main, arguments);
     }

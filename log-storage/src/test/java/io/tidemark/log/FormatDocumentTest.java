@@ -23,7 +23,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** docs/FORMAT.md is enough to read a folder: {@link FormatReader} was written from it alone. */
+/** docs/FORMAT.md is enough to read a data directory: {@link FormatReader} was written from it alone. */
 class FormatDocumentTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 4);
     private static final UUID TOPIC = new UUID(11, 12);
@@ -165,7 +165,7 @@ class FormatDocumentTest {
         assertTrue(mount.matches("(dev=\\d+:\\d+,(sysfs=\\d+|tmpfs|root=\\d+,init=\\d+))?"), mount);
     }
 
-    // The history of epochs, all checkpoints, ids, the state of the folder and the marker of the clean stop.
+    // The epoch history, all checkpoints, ids, the directory state and the clean shutdown marker.
     @Test
     void shouldReadTheSmallFilesByTheDocument() throws IOException {
         final List<String> history = FormatReader.entries(Files.readAllLines(inLog("leader-epoch-checkpoint")));
@@ -236,7 +236,7 @@ class FormatDocumentTest {
         assertFalse(Files.exists(inLog("tidemark.failed")));
     }
 
-    // A file that is in the folder and not in the document would be one that nobody can read.
+    // Every file in the directory must be documented, or other tools could not read it.
     @Test
     void shouldFindNoFileThatTheDocumentDoesNotName() throws IOException {
         final Path document =

@@ -249,8 +249,8 @@ class FormatLogTest {
         }
     }
 
-    // A log that has fewer bytes than it was closed with is not read until the files are back: first because of the
-    // marker of the clean stop, then because of the mark that the refusal leaves.
+    // A log that is shorter than when it was closed is unreadable until its files are restored: first because of the
+    // clean shutdown marker, then because of the marker left by the rejected open.
     @Test
     void shouldNotReadALogThatLostFiles() throws IOException {
         final Path data = closed();

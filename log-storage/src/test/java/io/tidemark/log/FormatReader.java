@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.Snappy;
 
 /**
- * Reads a closed data folder by docs/FORMAT.md and nothing else: it shares no class with the library. Whatever the
- * document does not say, this cannot read.
+ * Reads a closed data directory using only docs/FORMAT.md. It shares no class with the library, so it cannot read
+ * anything undocumented.
  */
 final class FormatReader {
     /** A batch, opened. */
@@ -51,7 +51,7 @@ final class FormatReader {
         return lines;
     }
 
-    /** The same; null when the file is not there, or damaged. */
+    /** The same; null if the file is missing or corrupt. */
     static @Nullable List<String> sealedIfGood(Path file) throws IOException {
         if (!Files.exists(file)) {
             return null;

@@ -187,7 +187,7 @@ class FuzzTest {
         return bytes;
     }
 
-    /** A closed data folder with a file of every kind, and what was in its log before and after a deletion. */
+    /** A closed data directory with a file of every kind, and its log's contents before and after a deletion. */
     private record Directory(Path path, List<Path> files, List<String> all, List<String> kept) {}
 
     private Directory goodDirectory() throws IOException {
@@ -225,7 +225,7 @@ class FuzzTest {
         return file.contains("tidemark.") || file.matches(".*\\.(truncated|summary|snapshot)");
     }
 
-    /** Makes the checksum right again, so that whoever reads the content is reached. */
+    /** Recomputes the checksum so that the content reaches the parser. */
     private static byte[] resealed(String file, byte[] content) {
         final CRC32C crc = new CRC32C();
         if (file.endsWith(".summary") || file.endsWith(".snapshot")) {
@@ -243,9 +243,9 @@ class FuzzTest {
         return (lines + String.format("crc32c=%08x\n", crc.getValue())).getBytes(UTF_8);
     }
 
-    // Any file of a closed data folder: batches, indexes, summaries, snapshots, epochs, marks, identity, checkpoints;
-    // half of those that have a checksum of ours get a right one. The log opens or says why not; whatever is then read
-    // is right or refused.
+    // Fuzzes any file of a closed data directory: batches, indexes, summaries, snapshots, epochs, markers, identity,
+    // checkpoints. Half of those with a Tidemark checksum get a valid one. The log opens or reports why not; each read
+    // is correct or rejected.
     @Test
     void shouldMeetHostileDirectoriesWithItsOwnExceptions() throws IOException {
         final SplittableRandom random = random();

@@ -55,7 +55,7 @@ class GoldenDirectoryTest {
         return lines;
     }
 
-    /** The same as Kafka sees it, in a copy of the log's folder, whose indexes it builds anew. */
+    /** The same as Kafka sees it, in a copy of the log directory whose indexes it rebuilds. */
     private List<String> describedByKafka(Path partition) throws Exception {
         final Path copy = Files.createTempDirectory(directory, "kafka").resolve("log-0");
         KafkaLogs.copyFiles(partition, copy);
@@ -130,7 +130,7 @@ class GoldenDirectoryTest {
         assertEquals(expected, describedByKafka(GOLDEN.resolve(name)));
     }
 
-    /** All files that a broker's folder has after a clean stop, with idempotent producers and deleted records. */
+    /** All files in a broker's data directory after a clean shutdown, with idempotent producers and deleted records. */
     private static void writeWhole(Path data) {
         // With its ids, which are the same each time.
         final FaultyFileSystem disk = new FaultyFileSystem(1);

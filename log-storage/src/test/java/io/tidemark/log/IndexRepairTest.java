@@ -20,9 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * D-02, ST-13, ST-35: the files that were derived from the batches are damaged in every way, for the oldest, a middle
- * and the last segment, after a clean stop. What is served does not change, nothing is truncated, and good ones are
- * written again.
+ * D-02, ST-13, ST-35: after a clean shutdown, corrupts the derived files of the oldest, a middle and the last segment
+ * in every way. Reads are unchanged, nothing is truncated, and the files are rebuilt.
  */
 class IndexRepairTest {
     private static final LogConfig SMALL = LogConfig.builder()
@@ -64,7 +63,7 @@ class IndexRepairTest {
         return offsets;
     }
 
-    /** Ways to damage a file. */
+    /** Ways to corrupt a file. */
     enum Corruption {
         MISSING,
         EMPTY,
@@ -162,7 +161,7 @@ class IndexRepairTest {
         }
     }
 
-    /** Appended to and closed: the same again, from files that were written anew. */
+    /** After an append and close, the rebuilt files give the same result. */
     private void assertGoesOn(Path store, String what) throws IOException {
         try (Log log = Log.open(store, SMALL)) {
             assertEquals(byTime, byTime(log), what);
@@ -175,7 +174,8 @@ class IndexRepairTest {
         }
     }
 
-    // ST-35: indexes of two segments swapped; of another life of the log; ahead of the data after a truncation.
+    // ST-35: indexes swapped between two segments, from another incarnation of the log, or ahead of the data after a
+    // truncation.
     @Test
     void shouldServeTheSameWhenIndexesBelongToOtherBatches() throws IOException {
         final Path swapped = directory.resolve("swapped");

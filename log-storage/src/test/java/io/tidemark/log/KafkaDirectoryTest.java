@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Folders with all kinds of batches go from us to Kafka's log and back, with both indexes and epochs. */
+/** Round-trips directories with all kinds of batches through Kafka's log, with both indexes and epochs. */
 class KafkaDirectoryTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(150_000)
@@ -86,7 +86,7 @@ class KafkaDirectoryTest {
         return Long.parseLong(line.replaceAll(".* time=(\\d+).*", "$1"));
     }
 
-    /** A new data folder with what Kafka knows of an old one: the log, and where it begins. */
+    /** A new data directory with the parts of an old one that Kafka knows: the log and its start offset. */
     private static Path moved(Path data, Path to) throws IOException {
         KafkaLogs.copyFiles(data.resolve("log-0"), to.resolve("log-0"));
         if (Files.exists(data.resolve(KafkaLogs.LOG_STARTS))) {
@@ -132,7 +132,7 @@ class KafkaDirectoryTest {
         }
     }
 
-    // Kafka's indexes over our batches are ours, byte for byte: it builds them anew when they are missing.
+    // Kafka rebuilds missing indexes over our batches; they match ours byte for byte.
     @Test
     void shouldWriteTheIndexesThatKafkaBuilds() throws Exception {
         try (Log log = Log.open(directory, CONFIG)) {

@@ -29,7 +29,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
-/** Kafka's whole log, opened on a partition folder, and one line per record from either side. */
+/** Opens Kafka's full log on a partition directory, and formats one line per record from either side. */
 final class KafkaLogs implements AutoCloseable {
     /** Name of the file in which Kafka notes where logs begin. */
     static final String LOG_STARTS = "log-start-offset-checkpoint";
@@ -43,18 +43,18 @@ final class KafkaLogs implements AutoCloseable {
         scheduler.startup();
     }
 
-    /** Opens a folder with Kafka, at the beginning of its first segment. */
+    /** Opens a directory with Kafka, at the start of its first segment. */
     UnifiedLog open(Path partition, boolean clean, String... settings) throws Exception {
         return open(partition, 0, clean, settings);
     }
 
-    /** Opens the log of a closed data folder with Kafka, where the folder notes for Kafka that it begins. */
+    /** Opens the log of a closed data directory with Kafka, at the checkpointed start offset. */
     UnifiedLog openNoted(Path data, String... settings) throws Exception {
         final long logStart = logStarts(data).read().getOrDefault(NOTED, 0L);
         return open(data.resolve(NOTED.toString()), logStart, true, settings);
     }
 
-    /** Notes in a data folder where its log begins, as a broker of Kafka does. */
+    /** Checkpoints the log start offset in a data directory, as a Kafka broker does. */
     static void noteLogStart(Path data, long logStartOffset) throws IOException {
         logStarts(data).write(Map.of(NOTED, logStartOffset));
     }
@@ -226,7 +226,7 @@ final class KafkaLogs implements AutoCloseable {
                 : HexFormat.of().formatHex(bytes);
     }
 
-    /** Copies the files of a folder. */
+    /** Copies the files of a directory. */
     static void copyFiles(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         try (Stream<Path> files = Files.list(from)) {

@@ -100,7 +100,7 @@ class LogDeletionTest {
         }
     }
 
-    // ST-12: a log is deleted although its files, all or some, were deleted by somebody else, open or not.
+    // ST-12: deleting a log, open or not, succeeds even if some or all of its files were deleted externally.
     @Test
     void shouldDeleteALogWhoseFilesHaveVanished() throws IOException {
         for (final boolean isOpen : new boolean[] {true, false}) {
