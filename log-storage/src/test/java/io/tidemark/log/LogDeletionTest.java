@@ -130,7 +130,7 @@ class LogDeletionTest {
         }
     }
 
-    // ST-12: the same when the whole folder is gone: the name can be used again.
+    // ST-12: the same when the whole directory is missing: the name can be reused.
     @Test
     void shouldDeleteALogWhoseDirectoryHasVanished() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
@@ -164,7 +164,7 @@ class LogDeletionTest {
         }
     }
 
-    // What nobody can account for is kept, out of the way, until it is known to be deleted.
+    // An unknown log is quarantined until it is known to be deleted.
     @Test
     void shouldSetAStrayAsideAndDeleteItByItsTopicIdLater() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
@@ -181,7 +181,7 @@ class LogDeletionTest {
         }
     }
 
-    // A disk that damages a log again and again is not filled: one copy stays, and not one that was half fetched.
+    // Repeated corruption of a log does not fill the disk: one copy is kept, and never a partly fetched one.
     @Test
     void shouldKeepOneOfTheCorruptLogsThatAreFetchedAgain() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
@@ -315,7 +315,7 @@ class LogDeletionTest {
         }
     }
 
-    // A folder that the disk refuses to delete takes space, is shown, is tried again, and fails nothing else.
+    // A directory that cannot be deleted takes space, is reported and retried, and fails nothing else.
     @Test
     void shouldTryAgainWhenADirectoryCannotBeDeleted() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
@@ -335,8 +335,8 @@ class LogDeletionTest {
         }
     }
 
-    // ST-11: a log goes while the force of its rolled segment hangs and its folder is being measured; the force does no
-    // harm, and the 20 other logs of the folder see nothing of it.
+    // ST-11: a log is deleted while the fsync of its rolled segment hangs and its directory is being measured. The
+    // fsync is harmless and the 20 other logs are unaffected.
     @Test
     void shouldDeleteALogWhoseForceIsInFlight() throws InterruptedException {
         final StalledFileSystem stalled = new StalledFileSystem(

@@ -372,7 +372,7 @@ class LogRetentionTest {
         }
     }
 
-    // All logs of a folder together stay below the cap; the oldest records go, whichever log they are in.
+    // The size cap covers all logs of a directory; the oldest records are deleted, whichever log holds them.
     @Test
     void shouldKeepTheDirectoryBelowItsCap() {
         final LogStoreConfig config = LogStoreConfig.builder()
@@ -460,7 +460,7 @@ class LogRetentionTest {
         Files.write(file, bytes);
     }
 
-    // ST-36: damaged segments and time indexes have nothing deleted early, and keep no log from being deleted from.
+    // ST-36: corrupt segments and time indexes neither cause early deletion nor block retention in any log.
     @Test
     void shouldRetainLogsBesideCorruptOnes() throws IOException {
         final LogConfig config = small().retentionAge(Duration.ofMinutes(10)).build();

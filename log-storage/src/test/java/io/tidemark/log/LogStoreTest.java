@@ -25,7 +25,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One data folder: whose it is, how it was left, what it holds, and what it refuses. */
+/** Tests a data directory's ownership, shutdown state, contents and validation. */
 class LogStoreTest {
     private static final TopicPartition ORDERS = new TopicPartition("a.b-1", 7);
     private static final UUID TOPIC = new UUID(1, 2);
@@ -42,7 +42,7 @@ class LogStoreTest {
         return LogStore.open(directory, LogStoreConfig.defaults());
     }
 
-    // D-13: the folder says whose it is, and refuses others by name.
+    // D-13: the directory records its owner and rejects others by name.
     @Test
     void shouldRejectTheDirectoryOfAnotherBroker() throws IOException {
         final UUID directoryId;
@@ -66,7 +66,7 @@ class LogStoreTest {
         assertTrue(Files.readString(directory.resolve("meta.properties")).contains("node.id=3\n"));
     }
 
-    // Two users of one folder would destroy it.
+    // Two users of one directory would corrupt it.
     @Test
     void shouldRejectASecondStore() {
         try (LogStore store = open()) {
@@ -155,7 +155,7 @@ class LogStoreTest {
         }
     }
 
-    // Folders are found again under the right names; one of another topic id is moved aside and not mixed in.
+    // Log directories are found again under the right names; one with another topic id is quarantined.
     @Test
     void shouldMoveAsideTheDirectoryOfAnotherTopic() throws IOException {
         try (LogStore store = open()) {
@@ -264,7 +264,7 @@ class LogStoreTest {
         }
     }
 
-    // ST-16: a full disk is met by the preallocation, refuses the append, and passes.
+    // ST-16: preallocation detects a full disk and rejects the append; the condition is temporary.
     @Test
     void shouldGoOnAfterTheDiskWasFull() {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
@@ -317,7 +317,7 @@ class LogStoreTest {
         assertThrows(IllegalArgumentException.class, () -> new TopicPartition("a", -1));
     }
 
-    // What cannot be a data folder is refused with its name.
+    // An invalid data directory is rejected with an error that names it.
     @Test
     void shouldRejectAFileAsDirectory() throws IOException {
         final Path file = directory.resolve("file");

@@ -153,7 +153,7 @@ class LogTailTest {
         }
     }
 
-    // ST-40, D-03: an offset that is too great, which no checksum covers, is damage and not the end of the log.
+    // ST-40, D-03: an offset that is too large, which no checksum covers, is corruption and not the end of the log.
     @Test
     void shouldNotTakeAWrongOffsetForTheEnd() throws Exception {
         final LogConfig config =
@@ -523,7 +523,7 @@ class LogTailTest {
         return thread;
     }
 
-    // A log of one thread refuses a second one, until the first gives it up.
+    // A single-threaded log rejects a second thread until the first releases ownership.
     @Test
     void shouldRejectASecondOwner() throws InterruptedException {
         try (Log log = Log.open(directory, LogConfig.defaults())) {

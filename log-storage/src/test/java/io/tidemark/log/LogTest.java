@@ -76,7 +76,7 @@ class LogTest {
         assertEquals(expected, records(log, 0));
     }
 
-    // Who copies batches into another log hears of a refusal there, and not that the log which is read is damaged.
+    // When copying batches, a rejection by the target log is not reported as corruption of the source.
     @Test
     void shouldNotTakeTheErrorOfAHandlerForDamage() {
         final InvalidBatchException rejection = new InvalidBatchException("refused by another log");
@@ -193,7 +193,7 @@ class LogTest {
         }
     }
 
-    // ST-17: the first append after an opening maps the segment anew; a lease on the mapping before still counts.
+    // ST-17: the first append after opening remaps the segment; a lease on the old mapping still counts.
     @Test
     void shouldKeepBytesThatWereLeasedBeforeTheFirstAppend() {
         try (Log log = Log.open(directory, LogConfig.defaults())) {
@@ -213,7 +213,7 @@ class LogTest {
         }
     }
 
-    // A memory fault that came late: nobody knows whether a store was lost, so the next opening reads the batches.
+    // After a delayed memory fault a write may have been lost, so the next open reads the batches.
     @Test
     void shouldCheckItsBatchesAfterItWasSuspected() {
         try (Log log = Log.open(directory, LogConfig.defaults())) {

@@ -20,7 +20,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Folders, and logs in them, that were exchanged or cannot be read: nothing takes their place in silence. */
+/** Swapped or unreadable directories and logs are never silently replaced. */
 class LostDirectoryTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition USERS = new TopicPartition("users", 0);
@@ -70,8 +70,8 @@ class LostDirectoryTest {
         }
     }
 
-    // ST-38: a folder that cannot be read is refused with its name, and nothing is made in it; when it can be read
-    // again, it is the same, with everything in it.
+    // ST-38: an unreadable directory is rejected by name and nothing is created in it; once readable again, it is
+    // intact.
     @Test
     void shouldRejectADirectoryThatCannotBeRead() {
         final Path data = disk.resolve("data");
@@ -96,8 +96,8 @@ class LostDirectoryTest {
         }
     }
 
-    // D-04, D-08: a log that lost files after a clean stop is refused, by the next process too, until the files are
-    // back or somebody says that what is left shall do. Nobody else would know that its last segment is gone.
+    // D-04, D-08: a log that lost files after a clean shutdown is rejected, by the next process too, until the files
+    // are restored or the loss is explicitly accepted. Otherwise the missing last segment would go unnoticed.
     @Test
     void shouldRejectALogThatIsSmallerThanWhenItWasClosed() throws IOException {
         final Path whole = disk.resolve("whole");
@@ -197,8 +197,8 @@ class LostDirectoryTest {
         }
     }
 
-    // ST-38: one log whose folder cannot be read is not made anew and not set aside; the others go on, and it is there
-    // again with the disk.
+    // ST-38: a log with an unreadable directory is neither recreated nor quarantined. Other logs keep working, and it
+    // returns when the disk does.
     @Test
     void shouldNotMakeALogAgainThatCannotBeRead() throws IOException {
         final Path data = disk.resolve("data");

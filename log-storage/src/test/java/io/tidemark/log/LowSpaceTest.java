@@ -37,7 +37,7 @@ class LowSpaceTest {
                 time.nanoClock());
     }
 
-    /** Appends until an append is refused. */
+    /** Appends until an append is rejected. */
     private static DiskFullException fill(Log log) {
         for (int i = 0; i < 1000; i++) {
             try {
@@ -92,7 +92,7 @@ class LowSpaceTest {
         }
     }
 
-    // What is preallocated ahead never takes the space that an append still could use, and is no reason to refuse one.
+    // Preallocation never takes space that an append could use, and never causes one to be rejected.
     @Test
     void shouldNotPreallocateAheadWhenThereIsLittleSpace() {
         try (LogStore store = open(RESERVE)) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/** Makes folders in memory where the machine has such a file system: for tests of very many small files. */
+/** Creates directories on an in-memory file system, if available, for tests with many small files. */
 final class MemoryDisk implements TempDirFactory {
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
 
@@ -16,7 +16,7 @@ final class MemoryDisk implements TempDirFactory {
         return createDirectory();
     }
 
-    /** A new folder. */
+    /** Creates a directory. */
     static Path createDirectory() throws IOException {
         return Files.isWritable(SHARED_MEMORY)
                 ? Files.createTempDirectory(SHARED_MEMORY, "tidemark-test-")

@@ -170,7 +170,7 @@ final class ModelledLog implements AutoCloseable {
         flushedBatches = 0;
     }
 
-    /** Deletes the oldest records, for good. */
+    /** Permanently deletes the oldest records. */
     void deleteBefore(int count) {
         final long target = Math.min(endOffset, startOffset + count);
         assertEquals(target, log.deleteRecordsBefore(target), what);

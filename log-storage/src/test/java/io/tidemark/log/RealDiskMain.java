@@ -147,8 +147,7 @@ final class RealDiskMain {
         }
     }
 
-    // Somebody cuts a file under a reader, under one who sums what he reads, under the scrubber, and under the
-    // appender.
+    // Truncates a file externally while in use by a reader, a summing reader, the scrubber and the appender.
     private static void cutFiles(Path directory) throws Exception {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(1 << 20)
@@ -187,7 +186,7 @@ final class RealDiskMain {
         }
     }
 
-    /** Does something until it is refused, and tells how. */
+    /** Repeats an action until it is rejected, and reports the error. */
     private static Thread startUntilRejected(String who, AtomicInteger rounds, Runnable action) {
         final Thread thread = new Thread(() -> rejectionOf(who, () -> {
             while (rounds.incrementAndGet() > 0) {
@@ -270,7 +269,7 @@ final class RealDiskMain {
         }
     }
 
-    /** Threads that share a log append until somebody else closes it; each is told so. */
+    /** Threads append to a shared log until another thread closes it; each is told that it is closed. */
     private static void closeUnderAppenders(Path directory) throws Exception {
         final LogConfig config = LogConfig.builder().build();
         for (int round = 0; round < 150; round++) {

@@ -34,7 +34,7 @@ class RealDiskTest {
         return ForkedJvm.start(folder, RealDiskMain.class, arguments);
     }
 
-    /** Puts a disk of 12 MiB into a folder, for the command behind these words and for nobody else. */
+    /** Mounts a 12 MiB disk on a directory, visible only to the command that follows these arguments. */
     private static List<String> onSmallDisk(Path mount, String... unshare) {
         final List<String> words = new ArrayList<>(List.of(unshare));
         words.addAll(List.of("bash", "-c", "mount -t tmpfs -o size=12m tmpfs \"$0\" && exec \"$@\"", mount.toString()));
@@ -49,7 +49,7 @@ class RealDiskTest {
         return process.waitFor() == 0 ? "" : "exit code " + process.exitValue() + ": " + text.strip();
     }
 
-    // ST-16: a full disk refuses appends with an exception, reads go on, and with space again the log goes on.
+    // ST-16: a full disk rejects appends with an exception, reads continue, and appends resume once there is space.
     @Test
     void shouldSurviveAFullDisk() throws IOException, InterruptedException {
         final Path mount = Files.createDirectory(folder.resolve("small"));
