@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Garbage of the hot paths, as the JVM counts it for the thread: none in an append, none in a scan, none in a pass of
  * the maintenance that finds nothing to do.
  */
+@Tag("c2")
 class AllocationTest {
     private static final int OPERATIONS = 40_000;
     private static final int ROLLS = 20;

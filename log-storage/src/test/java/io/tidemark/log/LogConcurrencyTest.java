@@ -14,10 +14,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Readers, the maintenance and the owner at once. */
+@Tag("c2")
 class LogConcurrencyTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(8192)

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the lane threads' allocation per record, from the produce request through replication to the
  * acknowledgement. Uses real sockets and threads, and excludes the client.
  */
+@Tag("c2")
 class DataPathAllocationTest {
     private static final int WARM_UP = 150_000;
     private static final int RECORDS = 300_000;

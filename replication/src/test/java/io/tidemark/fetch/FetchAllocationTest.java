@@ -33,10 +33,12 @@ import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that serving fetches allocates nothing in steady state. Only the connections are fakes. */
+@Tag("c2")
 class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     private static final int ROUNDS = 50_000;
     /** Any object is 16 bytes at least; what is left are the log's indexes, which grow now and then. */

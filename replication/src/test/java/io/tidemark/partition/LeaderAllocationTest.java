@@ -8,9 +8,11 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that advancing the high watermark allocates nothing in steady state. */
+@Tag("c2")
 class LeaderAllocationTest {
     private static final int BATCHES = 100_000;
     /** Allowance for the JVM's own allocations over the whole run. */

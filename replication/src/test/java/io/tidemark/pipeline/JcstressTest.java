@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.openjdk.jcstress.Options;
@@ -25,6 +26,7 @@ import org.openjdk.jcstress.vm.CompileMode;
  * Runs the jcstress tests for a moment each, within this JVM: what jcstress starts by itself examines the machine and
  * the JVM for many seconds first.
  */
+@Tag("c2")
 class JcstressTest {
     private static final String MILLISECONDS = "tidemark.jcstress.ms";
 

@@ -35,11 +35,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real threads: an idle lane waits without using the processor, and never sleeps through an event. */
+@Tag("c2")
 class LaneWakeUpTest {
     private static final long HAMMER_NS = TimeUnit.SECONDS.toNanos(4);
     private static final long LOST_NS = TimeUnit.SECONDS.toNanos(20);

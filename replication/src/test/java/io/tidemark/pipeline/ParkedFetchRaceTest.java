@@ -39,6 +39,7 @@ import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SystemNanoClock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Races data, timeouts and disconnects against parked fetches, with real threads and sockets. The writer waits until
  * all readers have caught up, so a later record cannot hide a lost wake-up.
  */
+@Tag("c2")
 class ParkedFetchRaceTest {
     private static final int READERS = 4;
     private static final int FETCHES_MAX = 3;

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Concurrent reads of a partition gauge. */
+@Tag("c2")
 class PartitionGaugeRaceTest {
     private static final int BATCHES = 2_000_000;
     private static final int READERS = 2;

@@ -8,9 +8,11 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The conductor starts and ends incarnations while a lane checks the lease. */
+@Tag("c2")
 class LeaseHolderRaceTest {
     private static final int INCARNATIONS = 300_000;
 

@@ -2,6 +2,7 @@ package io.tidemark.tools.system;
 
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,6 +64,10 @@ public final class ChildProcess {
         if (classes != null) {
             line.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
         }
+        // A limit on the JIT compiler saves the most CPU in short-lived children.
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(option -> option.startsWith("-XX:TieredStopAtLevel="))
+                .forEach(line::add);
         line.addAll(command.jvmOptions());
         line.add("-cp");
         line.add(absoluteClassPath());
