@@ -115,7 +115,7 @@ final class AdminCommands {
         ErrorCode code = switch (one.outcome()) {
             case DONE -> ErrorCode.NONE;
             case NO_CHANGE -> ErrorCode.NO_CHANGE;
-            case REFUSED -> ErrorCode.INVALID_REQUEST;
+            case REJECTED -> ErrorCode.INVALID_REQUEST;
             case UNKNOWN -> ErrorCode.UNKNOWN_TOPIC;
             case BUSY -> ErrorCode.BACK_PRESSURE;
         };

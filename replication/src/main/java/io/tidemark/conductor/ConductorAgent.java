@@ -143,7 +143,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     }
 
     /** Closes the session if this agent is stalled. One other thread calls this many times per second. */
-    public void lookAfter(long now) {
+    public void checkLiveness(long now) {
         watchdog.check(now);
     }
 

@@ -194,11 +194,11 @@ final class RoleDriver {
         gone.forEach(this::remove);
     }
 
-    /** Returns the log end; {@link LogEnd#DAMAGED} if the log is corrupt, empty if it is absent, closed or failed. */
+    /** Returns the log end; {@link LogEnd#CORRUPT} if the log is corrupt, empty if it is absent, closed or failed. */
     Optional<LogEnd> logEnd(PartitionId id) {
         Slot slot = slots.get(id);
         if (slot != null && slot.isCorrupt && broken.contains(id)) {
-            return Optional.of(LogEnd.DAMAGED);
+            return Optional.of(LogEnd.CORRUPT);
         }
         LogHandle handle = slot == null || broken.contains(id) ? null : slot.handle;
         return handle == null || handle.log().isFailed()
@@ -407,7 +407,7 @@ final class RoleDriver {
             VersionedRecord newest = slot.record;
             PartitionState state = newest.state();
             LogHandle log = slot.isHandedOver ? null : slot.handle;
-            if (!lane.applyState(new PartitionAssignment(slot.topicPartition(), newest.id(), state, log, self))) {
+            if (!lane.applyState(new PartitionAssignment(newest.id(), state, log, self))) {
                 return false;
             }
             slot.isHandedOver = true;

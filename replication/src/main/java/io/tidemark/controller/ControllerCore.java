@@ -331,7 +331,7 @@ public final class ControllerCore {
             PartitionId id, PartitionState known, Map<Integer, BrokerRegistration> liveBrokers) {
         UncleanElections.Wait wait = unclean.track(id);
         boolean isLed = LeaderSelector.isAlive(known.leader(), liveBrokers)
-                && !LogEnd.DAMAGED.equals(wait.ends().get(known.leader()));
+                && !LogEnd.CORRUPT.equals(wait.ends().get(known.leader()));
         List<Replica> all = isLed ? List.of(known.leader()) : LeaderSelector.running(known, liveBrokers);
         List<Replica> unreported = all.stream()
                 .filter(replica -> !wait.ends().containsKey(replica))

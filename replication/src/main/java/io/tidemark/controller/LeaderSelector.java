@@ -167,7 +167,7 @@ public final class LeaderSelector {
     }
 
     private static boolean isCorrupt(BrokerRegistration registration, Map<Replica, LogEnd> ends) {
-        return LogEnd.DAMAGED.equals(ends.get(new Replica(registration.broker(), registration.incarnation())));
+        return LogEnd.CORRUPT.equals(ends.get(new Replica(registration.broker(), registration.incarnation())));
     }
 
     private static Map<Integer, BrokerRegistration> withoutCorrupt(

@@ -11,7 +11,7 @@ import java.util.Comparator;
  */
 public record LogEnd(int lastEpoch, long offset) implements Comparable<LogEnd> {
     /** Reported by a replica that cannot lead because its log is corrupt. */
-    public static final LogEnd DAMAGED = new LogEnd(-2, -1);
+    public static final LogEnd CORRUPT = new LogEnd(-2, -1);
 
     private static final Comparator<LogEnd> ORDER =
             Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::offset);

@@ -14,6 +14,6 @@ record PartitionDecision(@Nullable PartitionState next, PartitionResult.Outcome 
     }
 
     static PartitionDecision rejected(String message) {
-        return new PartitionDecision(null, PartitionResult.Outcome.REFUSED, message);
+        return new PartitionDecision(null, PartitionResult.Outcome.REJECTED, message);
     }
 }

@@ -11,7 +11,7 @@ public record PartitionResult(String topic, int partition, Outcome outcome, Stri
     public enum Outcome {
         DONE,
         NO_CHANGE,
-        REFUSED,
+        REJECTED,
         /** There is no such topic or partition. */
         UNKNOWN,
         /** Another change of the partition is in progress; the request can be retried. */

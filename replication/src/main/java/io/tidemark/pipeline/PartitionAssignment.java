@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -13,8 +12,4 @@ import org.jspecify.annotations.Nullable;
  * @param self this broker's current incarnation
  */
 public record PartitionAssignment(
-        TopicPartition topicPartition,
-        PartitionId id,
-        PartitionState state,
-        @Nullable LogHandle log,
-        Replica self) {}
+        PartitionId id, PartitionState state, @Nullable LogHandle log, Replica self) {}

@@ -534,7 +534,7 @@ class ControllerCoreTest {
         assertEquals(B, moved.leader());
         core.onWriteCommitted(P0, moved, V2);
 
-        assertEquals(PartitionResult.Outcome.REFUSED, result(1).outcome());
+        assertEquals(PartitionResult.Outcome.REJECTED, result(1).outcome());
         assertTrue(result(1).message().startsWith("the preferred leader is not available: partition=t-0, broker=1"));
     }
 
@@ -555,7 +555,7 @@ class ControllerCoreTest {
         core.onWriteCommitted(P1, out.lastState(), V2);
 
         assertEquals(
-                List.of("t-0 REFUSED", "t-1 BUSY", "t-1 DONE", "t-7 UNKNOWN", "u-0 UNKNOWN"),
+                List.of("t-0 REJECTED", "t-1 BUSY", "t-1 DONE", "t-7 UNKNOWN", "u-0 UNKNOWN"),
                 ((AdminResult.Partitions) out.reply(1))
                         .results().stream()
                                 .map(one -> one.topic() + "-" + one.partition() + " " + one.outcome())
@@ -617,9 +617,9 @@ class ControllerCoreTest {
     @Test
     void shouldRejectAnUncleanElectionWhereACleanOneIsPossible() {
         PartitionDecision decision = LeaderSelector.unclean("t-0", LED_BY_A, without(1), Map.of());
-        assertEquals(PartitionResult.Outcome.REFUSED, decision.outcome());
+        assertEquals(PartitionResult.Outcome.REJECTED, decision.outcome());
         assertEquals(
-                PartitionResult.Outcome.REFUSED,
+                PartitionResult.Outcome.REJECTED,
                 LeaderSelector.unclean("t-0", LED_BY_A, Map.of(), Map.of()).outcome());
     }
 }

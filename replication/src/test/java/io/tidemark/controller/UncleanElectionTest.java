@@ -198,7 +198,7 @@ class UncleanElectionTest {
         core.admin(1, elect());
         assertEquals(Set.of(A), out.asked, "only a usable leader is queried");
 
-        core.onLogEnd(P0, A, LogEnd.DAMAGED);
+        core.onLogEnd(P0, A, LogEnd.CORRUPT);
         core.onLogEnd(P0, B, new LogEnd(4, 10));
         assertTrue(out.writes.isEmpty());
         core.onLogEnd(P0, C, new LogEnd(4, 11));
@@ -226,7 +226,7 @@ class UncleanElectionTest {
     void shouldNotElectAutomaticallyWhenALogIsCorrupt() {
         PartitionState both = Fixtures.state(A, List.of(A, B), List.of());
         start(NEVER, both, broker(1, 11, 11, 1), broker(2, 21, 21, 1));
-        core.onLogEnd(P0, new Replica(1, 11), LogEnd.DAMAGED);
+        core.onLogEnd(P0, new Replica(1, 11), LogEnd.CORRUPT);
         core.onLogEnd(P0, new Replica(2, 21), new LogEnd(4, 90));
         core.tick(60 * SECOND_NS);
         assertTrue(out.writes.isEmpty());

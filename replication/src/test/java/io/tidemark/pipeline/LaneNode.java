@@ -140,7 +140,7 @@ final class LaneNode {
                 handles.put(pid, handle);
             }
         }
-        proxy().applyState(new PartitionAssignment(LaneCluster.nameOf(pid), pid, state, handle, self()));
+        proxy().applyState(new PartitionAssignment(pid, state, handle, self()));
     }
 
     /** Puts an empty log in the place of one that the lane has released. */

@@ -58,7 +58,7 @@ class LaneOwnershipTest extends LaneFixture {
         for (int i = 0; i < LaneLimits.RING_SIZE; i++) {
             node.proxy().peerDead(9, 1);
         }
-        PartitionAssignment assignment = new PartitionAssignment(LaneCluster.nameOf(pid), pid, next, null, node.self());
+        PartitionAssignment assignment = new PartitionAssignment(pid, next, null, node.self());
         assertFalse(node.proxy().applyState(assignment));
         cluster.run();
         assertEquals(PartitionRole.LEADER, node.gauge(pid).role());

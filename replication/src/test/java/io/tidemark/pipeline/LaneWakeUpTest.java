@@ -292,8 +292,7 @@ class LaneWakeUpTest {
             LogHandle handle = new LogHandle(log, new ProducerTable(), -1, new PartitionGauge());
             assertTrue(lane.proxy().registered(self, LaneCluster.CLUSTER_ID));
             PartitionState state = PartitionState.initial(List.of(1), List.of(self), 1, Durability.REPLICATED, 1);
-            assertTrue(lane.proxy()
-                    .applyState(new PartitionAssignment(LaneCluster.nameOf(pid), pid, state, handle, self)));
+            assertTrue(lane.proxy().applyState(new PartitionAssignment(pid, state, handle, self)));
             long untilNs = System.nanoTime() + LOST_NS;
             while (handle.gauge().role() != PartitionRole.LEADER) {
                 Thread.onSpinWait();

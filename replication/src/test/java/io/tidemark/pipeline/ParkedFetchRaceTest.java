@@ -154,8 +154,7 @@ class ParkedFetchRaceTest {
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {
             assertTrue(lane.proxy().brokers(brokers));
             LogHandle handle = new LogHandle(log, new ProducerTable(), -1, new PartitionGauge());
-            assertTrue(
-                    lane.proxy().applyState(new PartitionAssignment(LaneCluster.nameOf(ID), ID, state, handle, self)));
+            assertTrue(lane.proxy().applyState(new PartitionAssignment(ID, state, handle, self)));
         }
 
         @Override

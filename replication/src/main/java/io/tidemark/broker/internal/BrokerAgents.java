@@ -91,7 +91,7 @@ public final class BrokerAgents {
                 this::count,
                 monitor));
         maintenance.eachCycle(nowNs -> {
-            conductor.lookAfter(nowNs);
+            conductor.checkLiveness(nowNs);
             this.coordination.renewWatches(nowNs);
         });
         ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
