@@ -77,11 +77,6 @@ class InterruptedHostTest {
                 Cluster.await("the interrupts end", () -> !interrupter.isAlive());
             }
             assertTrue(Thread.interrupted());
-            // An interrupted FileChannel.map throws after it has mapped the file; only a collection frees that mapping.
-            Cluster.await("the JDK frees its mappings", () -> {
-                System.gc();
-                return Leftovers.files(root).stream().noneMatch(file -> file.startsWith("mapping"));
-            });
             checkStoppedCleanly(broker, config);
         }
     }

@@ -232,7 +232,7 @@ final class ChannelHandle implements FileHandle {
             while (true) {
                 final FileChannel current = channel;
                 try {
-                    final MappedByteBuffer mapping = current.map(mapMode, 0, size);
+                    final MappedByteBuffer mapping = UninterruptibleMap.map(current, mapMode, size);
                     return new MappedFile(mapping, () -> IoUtil.unmap(mapping));
                 } catch (final ClosedChannelException e) {
                     isInterrupted |= Thread.interrupted();

@@ -14,10 +14,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The machine's file system, where it is not what its users expect. */
@@ -92,6 +97,32 @@ class SystemFileSystemTest {
             victim.join();
             assertEquals(null, failure.get());
         }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void shouldLeakNoMappingUnderRepeatedInterrupts() throws Exception {
+        final Path path = directory.toRealPath().resolve("mapped");
+        try (FileHandle file = fileSystem.open(path, OpenMode.CREATE)) {
+            final FutureTask<Void> mapping = new FutureTask<>(() -> {
+                for (int i = 1; i <= 1000; i++) {
+                    file.map(i * 4096, true).release();
+                }
+                return null;
+            });
+            final Thread caller = new Thread(mapping);
+            caller.start();
+            while (caller.isAlive()) {
+                caller.interrupt();
+                LockSupport.parkNanos(20_000);
+            }
+            mapping.get();
+        }
+        assertEquals(
+                List.of(),
+                Files.readAllLines(Path.of("/proc/self/maps")).stream()
+                        .filter(line -> line.contains(path.toString()))
+                        .toList());
     }
 
     // F17: a system may read and write less than it is asked to; a file ends where it ends.

@@ -1,0 +1,82 @@
+package io.tidemark.log.io;
+
+import java.io.IOException;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls {@link FileChannel#map} on a thread that the application does not interrupt. An interrupted call throws after
+ * {@code mmap} but before it creates the buffer, so the mapping and the file's disk space would never be released.
+ */
+final class UninterruptibleMap implements Runnable {
+    /** The name prefix of the library's own threads, which map directly. */
+    private static final String OWN_THREAD = "tidemark-";
+
+    private final FileChannel channel;
+    private final FileChannel.MapMode mode;
+    private final int size;
+    private @Nullable MappedByteBuffer mapping;
+    private @Nullable Throwable failure;
+
+    private UninterruptibleMap(FileChannel channel, FileChannel.MapMode mode, int size) {
+        this.channel = channel;
+        this.mode = mode;
+        this.size = size;
+    }
+
+    /** Maps the start of a file. Any helper thread has ended when this returns. */
+    static MappedByteBuffer map(FileChannel channel, FileChannel.MapMode mode, int size) throws IOException {
+        if (Thread.currentThread().getName().startsWith(OWN_THREAD)) {
+            return channel.map(mode, 0, size);
+        }
+        final UninterruptibleMap call = new UninterruptibleMap(channel, mode, size);
+        final Thread helper = new Thread(null, call, "mmap-for-tidemark", 0, false);
+        helper.setDaemon(true);
+        try {
+            helper.start();
+        } catch (final OutOfMemoryError noThreadAvailable) {
+            // A possible leak is better than a failed log.
+            return channel.map(mode, 0, size);
+        }
+        join(helper);
+        return call.result();
+    }
+
+    @Override
+    public void run() {
+        try {
+            mapping = channel.map(mode, 0, size);
+        } catch (final IOException | RuntimeException | Error e) {
+            failure = e;
+        }
+    }
+
+    private static void join(Thread helper) {
+        boolean isInterrupted = false;
+        while (helper.isAlive()) {
+            try {
+                helper.join();
+            } catch (final InterruptedException e) {
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private MappedByteBuffer result() throws IOException {
+        if (failure instanceof IOException e) {
+            throw e;
+        }
+        if (failure instanceof RuntimeException e) {
+            throw e;
+        }
+        if (failure instanceof Error e) {
+            throw e;
+        }
+        return Objects.requireNonNull(mapping);
+    }
+}
