@@ -5,6 +5,7 @@ import io.tidemark.fetch.Requester;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.ReplyCodes;
 import io.tidemark.wire.Role;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
     private int broker = -1;
     private long incarnation = -1;
     private @Nullable FetchSession session;
+    private int peerVersion;
     private int pending;
     private boolean reading = true;
     private boolean flushQueued;
@@ -70,6 +72,15 @@ final class InboundConnection implements ConnectionHandler, Requester {
         session = newSession;
     }
 
+    /** Returns the peer's schema version, which is known after the handshake. */
+    int peerVersion() {
+        return peerVersion;
+    }
+
+    void peerVersion(int version) {
+        peerVersion = version;
+    }
+
     boolean isClosed() {
         return closed;
     }
@@ -90,7 +101,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
     /** Queues a frame without payload, to be flushed at the end of the batch. */
     void send(DirectBuffer header, int index, int length) {
         if (!closed) {
-            connection.send(header, index, length);
+            connection.send(ReplyCodes.forPeer(peerVersion, header, index, length), index, length);
             onSent();
         }
     }

@@ -101,6 +101,7 @@ final class RequestDispatcher {
 
     private void onHello(InboundConnection source, Frame frame, ReplicationEvent event) {
         HelloDecoder hello = reader.hello(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        source.peerVersion(hello.actingVersion());
         Role role = Role.of(hello.role());
         int version = hello.protocolVersion();
         int laneIndex = hello.lane();

@@ -105,4 +105,12 @@ public enum ErrorCode {
     public static ErrorCode of(short code) {
         return code >= 0 && code < CODES.length ? CODES[code] : INTERNAL;
     }
+
+    /** Returns this code, or a general one that is equally retriable if the peer's schema version lacks it. */
+    public ErrorCode forPeer(int schemaVersion) {
+        if (schemaVersion > 0 || code <= RECORDS_LOST.code) {
+            return this;
+        }
+        return retriable ? REQUEST_TIMED_OUT : INVALID_REQUEST;
+    }
 }

@@ -46,6 +46,7 @@ public final class FrameDescriptor {
     public static final int PROTOCOL_VERSION = 1;
 
     private static final int TEMPLATE_ID_OFFSET = 2;
+    private static final int VERSION_OFFSET = 6;
 
     private FrameDescriptor() {}
 
@@ -81,5 +82,10 @@ public final class FrameDescriptor {
     /** Returns the template id, known or not, of the SBE message header at the index. */
     public static int templateId(DirectBuffer buffer, int headerIndex) {
         return buffer.getShort(headerIndex + TEMPLATE_ID_OFFSET, BYTE_ORDER) & 0xFFFF;
+    }
+
+    /** Returns the sender's schema version from the SBE message header at the index. */
+    public static int schemaVersion(DirectBuffer buffer, int headerIndex) {
+        return buffer.getShort(headerIndex + VERSION_OFFSET, BYTE_ORDER) & 0xFFFF;
     }
 }

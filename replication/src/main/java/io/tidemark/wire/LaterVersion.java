@@ -41,7 +41,7 @@ public final class LaterVersion {
     private void putMessage() {
         MessageShape shape = MessageShape.all().get(FrameDescriptor.templateId(source, from) - 1);
         int more = 1 + random.nextInt(MORE_BYTES_MAX);
-        int version = source.getShort(from + 6, BYTE_ORDER);
+        int version = FrameDescriptor.schemaVersion(source, from);
         copy(MessageHeaderDecoder.ENCODED_LENGTH);
         target.putShort(0, (short) (shape.blockLength() + more), BYTE_ORDER);
         target.putShort(6, (short) (version + 1), BYTE_ORDER);

@@ -9,8 +9,8 @@ import org.agrona.DirectBuffer;
 /**
  * The layout of a message or group entry, used to validate lengths and counts before a generated decoder trusts them.
  *
- * <p>A later schema version may append fields to a block or group entry, and groups or variable-length fields to a
- * message; decoders skip them. Only version 0 exists, so version 1 must add support for the block lengths of version 0.
+ * <p>A message must match the {@link Schema} of its version exactly. One of a later version may have longer blocks and
+ * trailing data, which decoders skip.
  *
  * @param name the name in the schema
  * @param blockLength the size of the fixed fields in bytes
@@ -23,91 +23,9 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
     private static final int GROUP_HEADER_LENGTH = 4;
     private static final int DATA_HEADER_LENGTH = 4;
 
-    /** Shapes by template id − 1; a test compares them with the schema. */
-    private static final List<MessageShape> SHAPES = List.of(
-            new MessageShape("Hello", 25, List.of(), List.of("clusterId")),
-            new MessageShape("HelloReply", 14, List.of(), List.of("clusterId", "message")),
-            new MessageShape("ProduceRequest", 37, List.of(), List.of()),
-            new MessageShape("ProduceReply", 26, List.of(), List.of("message")),
-            new MessageShape(
-                    "FetchRequest",
-                    32,
-                    List.of(
-                            new MessageShape("partitions", 44, List.of(), List.of()),
-                            new MessageShape("forgotten", 20, List.of(), List.of())),
-                    List.of()),
-            new MessageShape(
-                    "FetchReply", 10, List.of(new MessageShape("partitions", 58, List.of(), List.of())), List.of()),
-            new MessageShape("ConsumeRequest", 52, List.of(), List.of()),
-            new MessageShape("ConsumeReply", 42, List.of(), List.of("message")),
-            new MessageShape(
-                    "MetadataRequest",
-                    8,
-                    List.of(new MessageShape("topics", 0, List.of(), List.of("name"))),
-                    List.of()),
-            new MessageShape(
-                    "MetadataReply",
-                    22,
-                    List.of(
-                            new MessageShape("brokers", 19, List.of(), List.of("host", "rack")),
-                            new MessageShape(
-                                    "topics",
-                                    18,
-                                    List.of(
-                                            new MessageShape(
-                                                    "partitions",
-                                                    27,
-                                                    List.of(
-                                                            new MessageShape("isr", 12, List.of(), List.of()),
-                                                            new MessageShape("elr", 12, List.of(), List.of()),
-                                                            new MessageShape("assignment", 4, List.of(), List.of()),
-                                                            new MessageShape("adding", 4, List.of(), List.of()),
-                                                            new MessageShape("removing", 4, List.of(), List.of())),
-                                                    List.of()),
-                                            new MessageShape("settings", 0, List.of(), List.of("setting", "value"))),
-                                    List.of("name"))),
-                    List.of("clusterId")),
-            new MessageShape(
-                    "AdminRequest",
-                    13,
-                    List.of(
-                            new MessageShape("settings", 0, List.of(), List.of("key", "value")),
-                            new MessageShape(
-                                    "targets",
-                                    4,
-                                    List.of(new MessageShape("brokers", 4, List.of(), List.of())),
-                                    List.of("topic"))),
-                    List.of("topic")),
-            new MessageShape(
-                    "AdminReply",
-                    26,
-                    List.of(new MessageShape("results", 6, List.of(), List.of("topic", "message"))),
-                    List.of("message")),
-            new MessageShape("InitProducerIdRequest", 18, List.of(), List.of()),
-            new MessageShape("InitProducerIdReply", 20, List.of(), List.of("message")),
-            new MessageShape("OffsetsRequest", 32, List.of(), List.of()),
-            new MessageShape("OffsetsReply", 30, List.of(), List.of()),
-            new MessageShape(
-                    "UpdateStatesRequest",
-                    21,
-                    List.of(
-                            new MessageShape("states", 45, List.of(), List.of("topicName", "topicJson", "stateJson")),
-                            new MessageShape("deleted", 16, List.of(), List.of())),
-                    List.of()),
-            new MessageShape(
-                    "UpdateStatesReply", 18, List.of(new MessageShape("logEnds", 32, List.of(), List.of())), List.of()),
-            new MessageShape("DescribeBrokerRequest", 8, List.of(), List.of()),
-            new MessageShape(
-                    "DescribeBrokerReply",
-                    22,
-                    List.of(new MessageShape("counters", 8, List.of(), List.of("name"))),
-                    List.of()),
-            new MessageShape("WitnessRequest", 20, List.of(), List.of()),
-            new MessageShape("WitnessReply", 21, List.of(), List.of()));
-
-    /** Returns all shapes in order of template id, from 1. */
+    /** Returns the current shapes in order of template id, from 1. */
     static List<MessageShape> all() {
-        return SHAPES;
+        return Schema.messages(SCHEMA_VERSION);
     }
 
     /**
@@ -117,7 +35,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
      * @throws WireFormatException naming the invalid message and field
      */
     static void check(int expectedTemplateId, DirectBuffer buffer, int index, int length) {
-        MessageShape shape = SHAPES.get(expectedTemplateId - 1);
+        MessageShape shape = all().get(expectedTemplateId - 1);
         if (index < 0 || length < MessageHeaderDecoder.ENCODED_LENGTH || index > buffer.capacity() - length) {
             throw shape.outOfRange("length", length, MessageHeaderDecoder.ENCODED_LENGTH, buffer.capacity() - index);
         }
@@ -128,8 +46,11 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
         shape.checkValue("schemaId", schemaId, SCHEMA_ID);
         shape.checkValue("templateId", templateId, expectedTemplateId);
         boolean isLater = version > SCHEMA_VERSION;
-        if (!isLater) {
-            shape.checkValue("version", version, SCHEMA_VERSION);
+        if (version < SCHEMA_VERSION) {
+            if (!Schema.hasMessage(version, templateId)) {
+                shape.checkValue("version", version, SCHEMA_VERSION);
+            }
+            shape = Schema.messages(version).get(templateId - 1);
         }
         if (!shape.fits(blockLength, isLater)) {
             shape.checkValue("blockLength", blockLength, shape.blockLength);

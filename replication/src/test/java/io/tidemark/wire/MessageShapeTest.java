@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.wire.sbe.FetchRequestEncoder;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
+import io.tidemark.wire.sbe.OffsetsRequestEncoder;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.util.ArrayList;
@@ -28,17 +30,17 @@ class MessageShapeTest {
     private final ExpandableArrayBuffer bytes = new ExpandableArrayBuffer();
     private int at;
 
-    private static MessageShape parse(Element element) {
+    private static MessageShape parse(Element element, int version) {
         int blockLength = 0;
         List<MessageShape> groups = new ArrayList<>();
         List<String> data = new ArrayList<>();
         NodeList children = element.getChildNodes();
         for (int i = 0; i < children.getLength(); i++) {
             Node child = children.item(i);
-            if (child instanceof Element field) {
+            if (child instanceof Element field && since(field) <= version) {
                 switch (field.getTagName()) {
                     case "field" -> blockLength += SIZES.getOrDefault(field.getAttribute("type"), 0);
-                    case "group" -> groups.add(parse(field));
+                    case "group" -> groups.add(parse(field, version));
                     case "data" -> data.add(field.getAttribute("name"));
                     default -> throw new AssertionError(field.getTagName());
                 }
@@ -47,8 +49,56 @@ class MessageShapeTest {
         return new MessageShape(element.getAttribute("name"), blockLength, groups, data);
     }
 
+    private static int since(Element element) {
+        return Integer.parseInt("0" + element.getAttribute("sinceVersion"));
+    }
+
     @Test
     void shouldHaveTheShapesOfTheSchema() throws Exception {
+        for (int version = 0; version <= Schema.VERSION; version++) {
+            assertEquals(parseSchema(version), Schema.messages(version), "version=" + version);
+        }
+    }
+
+    // An older reader walks its own layout, so it must find its groups and data where it expects them.
+    @Test
+    void shouldAddOnlyWhatOlderReadersCanSkip() {
+        for (int version = 0; version < Schema.VERSION; version++) {
+            List<MessageShape> older = Schema.messages(version);
+            for (int i = 0; i < older.size(); i++) {
+                assertExtends(older.get(i), MessageShape.all().get(i), false);
+            }
+        }
+    }
+
+    private static void assertExtends(MessageShape older, MessageShape newer, boolean isEntry) {
+        assertEquals(older.name(), newer.name());
+        assertEquals(
+                older.data(),
+                isEntry ? newer.data() : newer.data().subList(0, older.data().size()),
+                older.name());
+        if (isEntry || !older.data().isEmpty()) {
+            assertEquals(older.groups().size(), newer.groups().size(), "groups of " + older.name());
+        }
+        for (int i = 0; i < older.groups().size(); i++) {
+            assertExtends(older.groups().get(i), newer.groups().get(i), true);
+        }
+    }
+
+    @Test
+    void shouldSendOnlyKnownCodesToVersion0() {
+        MessageWriter writer = new MessageWriter();
+        for (short code = 0; code < 100; code++) {
+            writer.offsetsReply().correlationId(7).code(code);
+            DirectBuffer sent = ReplyCodes.forPeer(0, writer.buffer(), 0, writer.length());
+            short read =
+                    new MessageReader().offsetsReply(sent, 0, writer.length()).code();
+            assertTrue(code <= 31 ? read == code : read > 0 && read <= 31, "code=" + code);
+            assertEquals(ErrorCode.of(code).retriable(), ErrorCode.of(read).retriable());
+        }
+    }
+
+    private static List<MessageShape> parseSchema(int version) throws Exception {
         List<MessageShape> shapes = new ArrayList<>();
         try (InputStream schema = MessageShape.class.getResourceAsStream("/tidemark-wire.xml")) {
             NodeList messages = DocumentBuilderFactory.newInstance()
@@ -58,10 +108,12 @@ class MessageShapeTest {
             for (int i = 0; i < messages.getLength(); i++) {
                 Element message = (Element) messages.item(i);
                 assertEquals(String.valueOf(i + 1), message.getAttribute("id"));
-                shapes.add(parse(message));
+                if (since(message) <= version) {
+                    shapes.add(parse(message, version));
+                }
             }
         }
-        assertEquals(shapes, MessageShape.all());
+        return shapes;
     }
 
     private void putRandom(MessageShape shape, SplittableRandom random) {
@@ -86,13 +138,18 @@ class MessageShapeTest {
     }
 
     private int putMessage(int templateId, SplittableRandom random) {
-        MessageShape shape = MessageShape.all().get(templateId - 1);
+        int version = random.nextInt(Schema.VERSION + 1);
+        return putMessage(templateId, Schema.hasMessage(version, templateId) ? version : Schema.VERSION, random);
+    }
+
+    private int putMessage(int templateId, int version, SplittableRandom random) {
+        MessageShape shape = Schema.messages(version).get(templateId - 1);
         new MessageHeaderEncoder()
                 .wrap(bytes, 0)
                 .blockLength(shape.blockLength())
                 .templateId(templateId)
                 .schemaId(901)
-                .version(0);
+                .version(version);
         at = MessageHeaderEncoder.ENCODED_LENGTH;
         putRandom(shape, random);
         return at;
@@ -135,7 +192,7 @@ class MessageShapeTest {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             for (int templateId = 1; templateId <= MessageShape.all().size(); templateId++) {
-                int length = putMessage(templateId, random);
+                int length = putMessage(templateId, Schema.VERSION, random);
                 byte[] later = LaterVersion.of(bytes, 0, length, random);
                 assertTrue(later.length > length);
                 int end = decodeToTheEnd(templateId, new UnsafeBuffer(later), 0, later.length);
@@ -164,9 +221,10 @@ class MessageShapeTest {
         MessageWriter writer = new MessageWriter();
         writer.offsetsRequest();
         writer.buffer().putShort(0, (short) 31, BYTE_ORDER);
-        writer.buffer().putShort(6, (short) 1, BYTE_ORDER);
+        writer.buffer().putShort(6, (short) (Schema.VERSION + 1), BYTE_ORDER);
         assertEquals(
-                "invalid message header: message=OffsetsRequest, field=blockLength, value=31, expected=32",
+                "invalid message header: message=OffsetsRequest, field=blockLength, value=31, expected="
+                        + OffsetsRequestEncoder.BLOCK_LENGTH,
                 assertThrows(
                                 WireFormatException.class,
                                 () -> new MessageReader().offsetsRequest(writer.buffer(), 0, writer.length()))
@@ -189,7 +247,7 @@ class MessageShapeTest {
             UnsafeBuffer exact = new UnsafeBuffer(java.util.Arrays.copyOf(bytes.byteArray(), cut));
             try {
                 int end = decodeToTheEnd(templateId, exact, 0, cut);
-                boolean isLater = exact.getShort(6, BYTE_ORDER) != 0;
+                boolean isLater = FrameDescriptor.schemaVersion(exact, 0) > Schema.VERSION;
                 assertTrue(end == cut || (isLater && end < cut), "seed=" + seed);
             } catch (WireFormatException e) {
                 rejected++;
@@ -206,12 +264,13 @@ class MessageShapeTest {
         MessageWriter writer = new MessageWriter();
         MessageReader reader = new MessageReader();
         writer.fetchRequest().partitionsCount(0);
-        // The count of the partitions group lies after the header and the block of 32 bytes.
-        writer.buffer().putShort(8 + 32 + 2, (short) 1000, BYTE_ORDER);
-        int length = 8 + 32 + 4 + 44 + 4;
+        // The count of the partitions group lies after the header and the block.
+        writer.buffer().putShort(8 + FetchRequestEncoder.BLOCK_LENGTH + 2, (short) 1000, BYTE_ORDER);
+        int length = 8 + FetchRequestEncoder.BLOCK_LENGTH + 4 + 44 + 4;
         assertEquals(
                 "message extends beyond its frame: message=FetchRequest, field=partitions.numInGroup=1000,"
-                        + " neededBytes=44000, bytesLeft=48",
+                        + " neededBytes=" + 1000 * FetchRequestEncoder.PartitionsEncoder.sbeBlockLength()
+                        + ", bytesLeft=48",
                 assertThrows(WireFormatException.class, () -> reader.fetchRequest(writer.buffer(), 0, length))
                         .getMessage());
         writer.hello();

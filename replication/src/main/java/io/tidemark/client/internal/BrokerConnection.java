@@ -54,6 +54,7 @@ final class BrokerConnection implements ConnectionHandler {
     private long pauseNs = PAUSE_MIN_NS;
     private long nowNs;
     private long retryAtNs;
+    private int peerVersion;
     private boolean paused;
     private boolean dirty;
     private String lastFailure = "not tried yet";
@@ -98,6 +99,11 @@ final class BrokerConnection implements ConnectionHandler {
     /** Whether the last attempt to connect, or the last connection, failed. */
     boolean hasFailed() {
         return paused;
+    }
+
+    /** Returns the peer's schema version, which is known after the handshake. */
+    int peerVersion() {
+        return peerVersion;
     }
 
     int lane() {
@@ -246,6 +252,7 @@ final class BrokerConnection implements ConnectionHandler {
             drop(rejection);
             return;
         }
+        peerVersion = reply.actingVersion();
         state = State.READY;
         paused = false;
         pauseNs = PAUSE_MIN_NS;

@@ -36,6 +36,11 @@ abstract class Call<T> implements ReplyHandler {
     /** Returns the connection to use, or null if none is available yet. */
     abstract @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs);
 
+    /** Returns the lowest schema version of a broker that understands the request and all the fields it relies on. */
+    int sinceVersion() {
+        return 0;
+    }
+
     abstract void encode(MessageWriter writer, long correlationId);
 
     /** Handles the reply by calling {@link #complete}, {@link #retry} or {@link #fail}. */
@@ -94,6 +99,14 @@ abstract class Call<T> implements ReplyHandler {
         }
         final BrokerConnection connection = target(view, connections, nowNs);
         if (connection != null && connection.readyOrConnect(nowNs)) {
+            if (connection.peerVersion() < sinceVersion()) {
+                fail(new TidemarkException(
+                        ErrorCode.UNSUPPORTED_VERSION,
+                        what + " needs a newer broker: address=" + connection.address() + ", schemaVersion="
+                                + connection.peerVersion() + ", required=" + sinceVersion() + "; upgrade the broker",
+                        null));
+                return true;
+            }
             asked = true;
             final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);

@@ -82,6 +82,7 @@ public final class BrokerLink implements ConnectionHandler {
     private List<VersionedRecord> sent = List.of();
     private List<UUID> sentDeletions = List.of();
     private @Nullable Connection connection;
+    private int peerVersion;
     private boolean isReady;
     private boolean isFull;
     private boolean isInFlight;
@@ -101,6 +102,11 @@ public final class BrokerLink implements ConnectionHandler {
 
     public BrokerRegistration broker() {
         return broker;
+    }
+
+    /** Returns the peer's schema version, which is known after the handshake. */
+    public int peerVersion() {
+        return peerVersion;
     }
 
     public void publish(PartitionId id) {
@@ -219,6 +225,7 @@ public final class BrokerLink implements ConnectionHandler {
         }
         if (frame.templateId() == HelloReplyEncoder.TEMPLATE_ID) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+            peerVersion = reply.actingVersion();
             handshakeDone(from, ErrorCode.of(reply.code()), reply.incarnation());
         } else if (frame.templateId() == UpdateStatesReplyEncoder.TEMPLATE_ID) {
             UpdateStatesReplyDecoder reply =

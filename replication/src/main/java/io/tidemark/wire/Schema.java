@@ -1,0 +1,136 @@
+package io.tidemark.wire;
+
+import io.tidemark.wire.sbe.MessageHeaderDecoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** The message layouts of every schema version. A test compares them with {@code tidemark-wire.xml}. */
+public final class Schema {
+    /** The version that this process writes. */
+    public static final int VERSION = MessageHeaderDecoder.SCHEMA_VERSION;
+
+    private static final List<Schema> VERSIONS =
+            IntStream.rangeClosed(0, VERSION).mapToObj(Schema::new).toList();
+
+    private final int version;
+    private final List<MessageShape> messages = new ArrayList<>();
+
+    private Schema(int version) {
+        this.version = version;
+        message(0, shape("Hello", 25).data("clusterId"));
+        message(0, shape("HelloReply", 14).data("clusterId", "message"));
+        message(0, shape("ProduceRequest", 37));
+        message(0, shape("ProduceReply", 26).data("message"));
+        message(0, shape("FetchRequest", 32).group(shape("partitions", 44)).group(shape("forgotten", 20)));
+        message(0, shape("FetchReply", 10).group(shape("partitions", 58)));
+        message(0, shape("ConsumeRequest", 52));
+        message(0, shape("ConsumeReply", 42).data("message"));
+        message(0, shape("MetadataRequest", 8).group(shape("topics", 0).data("name")));
+        message(
+                0,
+                shape("MetadataReply", 22)
+                        .group(shape("brokers", 19).data("host", "rack"))
+                        .group(shape("topics", 18)
+                                .group(shape("partitions", 27)
+                                        .group(shape("isr", 12))
+                                        .group(shape("elr", 12))
+                                        .group(shape("assignment", 4))
+                                        .group(shape("adding", 4))
+                                        .group(shape("removing", 4)))
+                                .group(shape("settings", 0).data("setting", "value"))
+                                .data("name"))
+                        .data("clusterId"));
+        message(
+                0,
+                shape("AdminRequest", 13)
+                        .group(shape("settings", 0).data("key", "value"))
+                        .group(shape("targets", 4).group(shape("brokers", 4)).data("topic"))
+                        .data("topic"));
+        message(
+                0,
+                shape("AdminReply", 26)
+                        .group(shape("results", 6).data("topic", "message"))
+                        .data("message"));
+        message(0, shape("InitProducerIdRequest", 18));
+        message(0, shape("InitProducerIdReply", 20).data("message"));
+        message(0, shape("OffsetsRequest", 32));
+        message(0, shape("OffsetsReply", 30));
+        message(
+                0,
+                shape("UpdateStatesRequest", 21)
+                        .group(shape("states", 45).data("topicName", "topicJson", "stateJson"))
+                        .group(shape("deleted", 16)));
+        message(0, shape("UpdateStatesReply", 18).group(shape("logEnds", 32)));
+        message(0, shape("DescribeBrokerRequest", 8));
+        message(0, shape("DescribeBrokerReply", 22).group(shape("counters", 8).data("name")));
+        message(0, shape("WitnessRequest", 20));
+        message(0, shape("WitnessReply", 21));
+    }
+
+    /** Returns whether a peer with this schema version knows the message. */
+    public static boolean hasMessage(int version, int templateId) {
+        return templateId >= 1 && templateId <= messages(version).size();
+    }
+
+    /** Returns the messages in order of template id, from 1. A later version is read as the current one. */
+    static List<MessageShape> messages(int version) {
+        return VERSIONS.get(Math.min(version, VERSION)).messages;
+    }
+
+    private void message(int sinceVersion, Layout layout) {
+        if (version >= sinceVersion) {
+            messages.add(layout.build());
+        }
+    }
+
+    private Layout shape(String name, int blockLength) {
+        return new Layout(version, name).fields(blockLength);
+    }
+
+    /** Builds the shape that a message or group entry has in one version. */
+    static final class Layout {
+        private final int version;
+        private final String name;
+        private final List<MessageShape> groups = new ArrayList<>();
+        private final List<String> data = new ArrayList<>();
+        private int blockLength;
+        private boolean present = true;
+
+        Layout(int version, String name) {
+            this.version = version;
+            this.name = name;
+        }
+
+        /** Marks the parts that follow as added in the given version. */
+        Layout since(int sinceVersion) {
+            present = version >= sinceVersion;
+            return this;
+        }
+
+        Layout fields(int bytes) {
+            if (present) {
+                blockLength += bytes;
+            }
+            return this;
+        }
+
+        Layout group(Layout entry) {
+            if (present) {
+                groups.add(entry.build());
+            }
+            return this;
+        }
+
+        Layout data(String... names) {
+            if (present) {
+                data.addAll(List.of(names));
+            }
+            return this;
+        }
+
+        MessageShape build() {
+            return new MessageShape(name, blockLength, List.copyOf(groups), List.copyOf(data));
+        }
+    }
+}
