@@ -245,6 +245,7 @@ public final class Log implements AutoCloseable {
 
     /**
      * Appends batches as follower: they keep the offsets and epochs that their leader gave them. Owner thread only.
+     * {@link LogConfig#batchBytesMax()} does not apply, and a batch above the segment size gets its own segment.
      *
      * @param batches one or more whole batches: a byte array or a direct byte buffer, never a mapped file
      * @param index the index where the first begins
@@ -260,6 +261,21 @@ public final class Log implements AutoCloseable {
         ownership.enter();
         try {
             return appender.appendReplicated(batches, index, length, maxEpoch);
+        } finally {
+            ownership.exit();
+        }
+    }
+
+    /**
+     * Tries to allocate space for the last batch that caused a {@link DiskFullException}. Owner thread only.
+     *
+     * @return false while there is still no space for it
+     * @throws StorageException if the log has failed
+     */
+    public boolean retryAllocation() {
+        ownership.enter();
+        try {
+            return appender.retryAllocation();
         } finally {
             ownership.exit();
         }

@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.nio.file.Path;
 import java.util.UUID;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -137,6 +139,32 @@ class LowSpaceTest {
         try (LogStore store = open(0)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             assertEquals(0, append(log, 0, "a"));
+        }
+    }
+
+    @Test
+    void shouldRetryTheAllocationAndThenStoreAReplicatedBatchAboveTheSegmentSize() {
+        final LogConfig tiny =
+                LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+        final BatchBuilder batch = new BatchBuilder(200_000);
+        batch.append(1, null, new byte[100_000]);
+        final int length = batch.build(-1, (short) -1, -1);
+        final UnsafeBuffer replicated = new UnsafeBuffer(new byte[length]);
+        replicated.putBytes(0, batch.buffer(), 0, length);
+        replicated.putInt(BatchDescriptor.LEADER_EPOCH, 0);
+        try (LogStore store = open(RESERVE)) {
+            final Log log = store.openLog(ORDERS, TOPIC, tiny);
+            fileSystem.usableBytes(RESERVE);
+            assertThrows(DiskFullException.class, () -> append(log, 0, "x"));
+            assertFalse(log.retryAllocation());
+            fileSystem.usableBytes(10 * RESERVE);
+            store.maintain();
+            assertTrue(log.retryAllocation());
+            assertEquals(1, log.appendReplicated(replicated, 0, length, 0));
+            assertEquals(1, append(log, 0, "x"));
+        }
+        try (LogStore store = open(RESERVE)) {
+            assertEquals(2, records(store.openLog(ORDERS, TOPIC, tiny), 0).size());
         }
     }
 }

@@ -42,6 +42,8 @@ public final class LogAppender {
     private final boolean isGathering;
     private final long timestampDifferenceMaxMs;
     private boolean isHeld;
+    /** The length of the last batch that found no space, or 0 once there is space for it. */
+    private int rejectedLength;
     /** The log end including buffered batches; {@link Log#NO_OFFSET} if there are none. */
     private long gatheredEnd = Log.NO_OFFSET;
 
@@ -87,7 +89,7 @@ public final class LogAppender {
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
         state.requireWritable();
-        BatchDefect defect = checked(batch, index, length);
+        BatchDefect defect = checked(batch, index, length, state.config().batchBytesMax());
         if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
             defect = BatchDefect.BAD_LENGTH;
         }
@@ -140,7 +142,8 @@ public final class LogAppender {
         int at = index;
         int left = length;
         while (left > 0) {
-            BatchDefect defect = checked(batches, at, left);
+            // The size limit is for new batches. A follower must store whatever its leader accepted.
+            BatchDefect defect = checked(batches, at, left, Integer.MAX_VALUE);
             if (defect == BatchDefect.NONE) {
                 defect = BatchValidator.checkPlace(batches, at);
             }
@@ -172,13 +175,12 @@ public final class LogAppender {
         return end();
     }
 
-    private BatchDefect checked(DirectBuffer batch, int index, int length) {
+    private BatchDefect checked(DirectBuffer batch, int index, int length, int bytesMax) {
         if (index < 0 || length < 0 || length > batch.capacity() - index) {
             throw new IndexOutOfBoundsException(
                     "index=" + index + ", length=" + length + ", capacity=" + batch.capacity());
         }
-        final BatchDefect defect =
-                BatchValidator.checkHeader(batch, index, length, state.config().batchBytesMax());
+        final BatchDefect defect = BatchValidator.checkHeader(batch, index, length, bytesMax);
         return defect != BatchDefect.NONE
                 ? defect
                 : BatchValidator.checkCrc(batch, index, (int) BatchDescriptor.sizeInBytes(batch, index), checksum);
@@ -229,6 +231,7 @@ public final class LogAppender {
                 settle();
             }
         } catch (final NoSpaceException e) {
+            rejectedLength = length;
             throw state.diskFull(e);
         } catch (final IOException | CorruptLogException e) {
             throw state.fail("batch cannot be appended", e);
@@ -238,11 +241,38 @@ public final class LogAppender {
         }
     }
 
+    /** Repeats the allocation that last failed, and returns whether it succeeded. */
+    public boolean retryAllocation() {
+        state.requireWritable();
+        if (rejectedLength == 0) {
+            return true;
+        }
+        if (state.reserve().isLow()) {
+            return false;
+        }
+        try {
+            writerFor(rejectedLength, end(), end()).reserve(rejectedLength);
+            rejectedLength = 0;
+            return true;
+        } catch (final NoSpaceException e) {
+            return false;
+        } catch (final IOException | CorruptLogException | InternalError e) {
+            throw state.fail("space cannot be allocated", e);
+        }
+    }
+
     private SegmentWriter writerFor(int length, long baseOffset, long lastOffset) throws IOException {
         SegmentWriter writer = state.writer();
+        if (writer != null && writer.isEmptyAndSmallerThan(length)) {
+            // An empty segment cannot roll, so map it again with room for the batch.
+            writer.stop();
+            writer.segment().unpin();
+            state.setWriter(null);
+            writer = null;
+        }
         if (writer == null) {
             state.callbacks().writerOpens();
-            writer = writerOf(state.view().active());
+            writer = writerOf(state.view().active(), state.view().active().size() == 0 ? length : 0);
             state.setWriter(writer);
         }
         if (state.isRollRequested()) {
@@ -254,11 +284,12 @@ public final class LogAppender {
         return writer.mustRoll(length, lastOffset) ? roll(writer, length, baseOffset) : writer;
     }
 
-    private SegmentWriter writerOf(Segment segment) throws IOException {
+    /** A replicated batch above the segment size gets a segment of its own. */
+    private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
         return new SegmentWriter(
                 segment,
                 new SegmentWriter.Settings(
-                        state.config().segmentBytes(),
+                        Math.max(state.config().segmentBytes(), firstBatchBytes),
                         state.config().indexIntervalBytes(),
                         LogConfig.EXTENT_BYTES_MIN,
                         state.config().extentBytes(),
@@ -278,7 +309,7 @@ public final class LogAppender {
         state.directorySync().sync();
         try {
             fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
-            writer = writerOf(segment);
+            writer = writerOf(segment, length);
             writer.reserve(length);
         } catch (final IOException | InternalError e) {
             undo(segment, writer);

@@ -110,6 +110,10 @@ public final class SegmentWriter {
         return segment;
     }
 
+    public boolean isEmptyAndSmallerThan(int sizeInBytes) {
+        return sizeInBytes > capacity && segment.size() + gathered == 0;
+    }
+
     public int allocatedBytes() {
         return allocated;
     }
