@@ -156,7 +156,7 @@ final class ClusterChangeLogger {
         } else if (!isRegistered(member)) {
             reason = brokers.containsKey(member.broker()) ? "has a new incarnation" : "is no longer registered";
         } else {
-            reason = isIn(downIncarnations, member) ? "is down" : "was removed by the controller";
+            reason = isIn(downIncarnations, member) ? "is down" : "resigned or was removed by the controller";
         }
         return "broker " + member.broker() + " " + reason;
     }

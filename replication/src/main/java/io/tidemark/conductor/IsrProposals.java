@@ -100,11 +100,17 @@ final class IsrProposals {
         nowNs = now;
         Registration self = registration;
         VersionedRecord known = view.record(id);
-        if (self == null || known == null || !proposed.leader().equals(self.self())) {
+        if (self == null || known == null) {
+            return;
+        }
+        // A handover names another broker. It is valid only as the direct successor of a state that this process leads.
+        boolean isHandover = proposed.leader().broker() != self.self().broker();
+        if (!(isHandover ? known.state() : proposed).leader().equals(self.self())) {
             return;
         }
         PartitionState state = known.state();
-        if (state.leaderEpoch() != proposed.leaderEpoch() || state.partitionEpoch() + 1 != proposed.partitionEpoch()) {
+        if (state.leaderEpoch() + (isHandover ? 1 : 0) != proposed.leaderEpoch()
+                || state.partitionEpoch() + 1 != proposed.partitionEpoch()) {
             // The state changed while the proposal was queued.
             events.decided(id, proposed, IsrOutcome.CONFLICT, state);
             return;

@@ -2,6 +2,7 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.EpochEnd;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.ReplicaStorage;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ final class FetchEntry {
     int leaderEpoch;
     long fetchOffset;
     int lastFetchedEpoch;
+    ReplicaStorage storage = ReplicaStorage.WRITABLE;
     boolean armed;
     /** Whether the entry is queued in {@link FetchSession#ready}. */
     boolean ready;

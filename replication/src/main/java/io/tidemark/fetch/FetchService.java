@@ -8,6 +8,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.partition.FetchCheck;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.partition.ReplicaStorage;
 import io.tidemark.transport.Connection;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
@@ -32,6 +33,9 @@ public final class FetchService {
     public static final int REPLY_PARTITIONS_MAX = 1024;
 
     public static final int WAIT_MAX_MS = 60_000;
+
+    /** The largest batch that a broker may accept; leaves room in a frame for the reply header. */
+    private static final int REPLY_BYTES_MAX = 15 << 20;
 
     private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final int NO_SEQUENCE = -1;
@@ -116,18 +120,28 @@ public final class FetchService {
             entry.leaderEpoch = p.leaderEpoch();
             entry.fetchOffset = p.fetchOffset();
             entry.lastFetchedEpoch = p.lastFetchedEpoch();
+            entry.storage = p.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
             entry.armed = true;
             entry.forgetSent();
             evaluate(entry, nowNs);
         }
         for (FetchRequestDecoder.ForgottenDecoder f : request.forgotten()) {
-            FetchEntry entry = session.entries.remove(f.topicIdHigh(), f.topicIdLow(), f.partition());
-            if (entry != null) {
-                detach(entry);
-            }
+            forget(session, f, nowNs);
         }
         if (!toServe.contains(session)) {
             toServe.add(session);
+        }
+    }
+
+    private void forget(FetchSession session, FetchRequestDecoder.ForgottenDecoder f, long nowNs) {
+        FetchEntry entry = session.entries.remove(f.topicIdHigh(), f.topicIdLow(), f.partition());
+        if (entry != null) {
+            detach(entry);
+        }
+        ServedPartition partition = partitions.get(f.topicIdHigh(), f.topicIdLow(), f.partition());
+        PartitionLeader leader = partition == null ? null : partition.leader();
+        if (leader != null && f.logFailed() == 1) {
+            leader.onFollowerLogFailed(session.broker, session.incarnation, nowNs);
         }
     }
 
@@ -257,9 +271,15 @@ public final class FetchService {
             }
         }
         FetchCheck result = leader.onFollowerFetch(
-                entry.session.broker, entry.session.incarnation, entry.leaderEpoch, entry.fetchOffset, nowNs);
+                entry.session.broker,
+                entry.session.incarnation,
+                entry.leaderEpoch,
+                entry.fetchOffset,
+                entry.storage,
+                nowNs);
         return switch (result) {
-            case OK -> ErrorCode.NONE;
+            // A follower without space gets no data. The error makes it back off and report again.
+            case OK -> entry.storage == ReplicaStorage.FULL ? ErrorCode.STORAGE_ERROR : ErrorCode.NONE;
             case STALE_EPOCH -> ErrorCode.STALE_EPOCH;
             case UNKNOWN_EPOCH -> ErrorCode.UNKNOWN_EPOCH;
             case NOT_REPLICA -> ErrorCode.NOT_REPLICA;
@@ -322,6 +342,14 @@ public final class FetchService {
             }
             if (entry.code == ErrorCode.NONE && !read(entry, session.maxBytes - bytes)) {
                 continue;
+            }
+            if (bytes > 0 && entry.payloadLength > REPLY_BYTES_MAX - bytes && entry.payloadLength > 0) {
+                // A read returns at least one batch, which may not fit the frame. It starts the next reply.
+                slices[--sliceCount].close();
+                entry.payloadLength = 0;
+                entry.ready = true;
+                session.ready.addFirst(entry);
+                return;
             }
             bytes += entry.payloadLength;
             chosen[chosenCount++] = entry;

@@ -19,6 +19,7 @@ public final class FollowedPartition {
     /** Whether the partition is queued for the next request. */
     boolean fetchQueued;
 
+    boolean isDiskFull;
     boolean backingOff;
     long backOffUntilNs;
     /** Whether fetching is paused until {@link FollowerFetcher#onFlushed}. */
@@ -45,6 +46,10 @@ public final class FollowedPartition {
     boolean needsFsyncBeforeFetch() {
         long logEndOffset = log.logEndOffset();
         return durability.promised(logEndOffset, log.flushedOffset()) < logEndOffset;
+    }
+
+    public void setDiskFull(boolean isFull) {
+        isDiskFull = isFull;
     }
 
     public boolean isHeld() {

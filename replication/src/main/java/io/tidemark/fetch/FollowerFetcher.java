@@ -101,6 +101,15 @@ public final class FollowerFetcher {
         }
     }
 
+    /** Stops fetching, and tells the leader not to wait for this replica. */
+    public void onLogFailed(FollowedPartition partition) {
+        LeaderConnection leader = partition.leader;
+        unfollow(partition);
+        if (leader != null) {
+            leader.reportFailed(partition.id);
+        }
+    }
+
     /** Resumes a partition that was waiting for an fsync. */
     public void onFlushed(FollowedPartition partition) {
         LeaderConnection leader = partition.leader;

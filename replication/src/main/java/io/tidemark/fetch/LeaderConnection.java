@@ -19,7 +19,9 @@ import io.tidemark.wire.sbe.FetchRequestEncoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,9 @@ final class LeaderConnection implements ConnectionHandler {
     private final ArrayDeque<FollowedPartition> queued = new ArrayDeque<>();
     private final ArrayList<FollowedPartition> requested = new ArrayList<>();
     private final ArrayDeque<PartitionId> forgotten = new ArrayDeque<>();
+    /** Forgotten partitions whose logs failed. They keep the connection open until the leader has replied. */
+    private final Set<PartitionId> failedLogs = new HashSet<>();
+
     private @Nullable BrokerRegistration registration;
     private @Nullable Connection connection;
     private Phase phase = Phase.IDLE;
@@ -109,7 +114,7 @@ final class LeaderConnection implements ConnectionHandler {
     }
 
     boolean isUnused() {
-        return partitions.size() == 0;
+        return partitions.size() == 0 && failedLogs.isEmpty();
     }
 
     /** Updates the leader's address and reconnects if it has restarted. Null means that it is not registered. */
@@ -130,6 +135,7 @@ final class LeaderConnection implements ConnectionHandler {
     void add(FollowedPartition partition) {
         partitions.put(partition.id, partition);
         forgotten.remove(partition.id);
+        failedLogs.remove(partition.id);
     }
 
     void remove(FollowedPartition partition) {
@@ -140,6 +146,13 @@ final class LeaderConnection implements ConnectionHandler {
         partition.fetchQueued = false;
         if (phase == Phase.FETCHING) {
             forgotten.addLast(partition.id);
+        }
+    }
+
+    /** Marks a partition that was just removed as failed. */
+    void reportFailed(PartitionId id) {
+        if (phase == Phase.FETCHING) {
+            failedLogs.add(id);
         }
     }
 
@@ -275,6 +288,7 @@ final class LeaderConnection implements ConnectionHandler {
         phase = Phase.IDLE;
         inRead = false;
         forgotten.clear();
+        failedLogs.clear();
         dueNs = fetcher.sink().nowNs() + backOffNs;
         backOffNs = Math.min(2 * backOffNs, fetcher.config().backOffMaxNs());
     }
@@ -309,6 +323,7 @@ final class LeaderConnection implements ConnectionHandler {
         nextSequence = 0;
         replied = true;
         forgotten.clear();
+        forgotten.addAll(failedLogs);
         partitions.forEach(this::enqueue);
     }
 
@@ -329,6 +344,9 @@ final class LeaderConnection implements ConnectionHandler {
             return;
         }
         backOffNs = fetcher.config().backOffMinNs();
+        if (newest && forgotten.isEmpty()) {
+            failedLogs.clear();
+        }
         int index = frame.payloadIndex();
         int end = index + frame.payloadLength();
         for (FetchReplyDecoder.PartitionsDecoder p : reply.partitions()) {
@@ -420,7 +438,8 @@ final class LeaderConnection implements ConnectionHandler {
                     .next()
                     .topicIdHigh(id.topicId().getMostSignificantBits())
                     .topicIdLow(id.topicId().getLeastSignificantBits())
-                    .partition(id.partition());
+                    .partition(id.partition())
+                    .logFailed((short) (failedLogs.contains(id) ? 1 : 0));
         }
         replied = false;
         dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
@@ -453,6 +472,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .leaderEpoch(partition.leaderEpoch)
                 .fetchOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
+                .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
     }
 }

@@ -37,6 +37,7 @@ final class IsrTracker {
     private ReplicaProgress[] others = {};
     private boolean registrationsKnown;
     private List<Replica> registrations = List.of();
+    private boolean isDiskFull;
     private boolean pausing;
     private long pauseUntilNs;
 
@@ -140,6 +141,9 @@ final class IsrTracker {
         if (next == null) {
             next = grown(joinOffset, logEndOffset);
         }
+        if (next == null && isDiskFull) {
+            next = handedOver(logEndOffset);
+        }
         if (next != null) {
             proposed = next;
             for (ReplicaProgress other : others) {
@@ -147,6 +151,28 @@ final class IsrTracker {
             }
         }
         return next;
+    }
+
+    void onDiskFull(boolean isFull) {
+        isDiskFull = isFull;
+    }
+
+    /**
+     * Makes a member with the whole log the leader, and removes this one from the ISR. The others must meet min ISR:
+     * otherwise the successor could not advance its high watermark, and committed records would become unreadable.
+     */
+    private @Nullable PartitionState handedOver(long logEndOffset) {
+        if (stored.isr().size() <= stored.effectiveMinIsr()) {
+            return null;
+        }
+        for (ReplicaProgress other : others) {
+            if (other.canTakeOver(logEndOffset)) {
+                List<Replica> remaining = new ArrayList<>(stored.isr());
+                remaining.remove(self);
+                return stored.withLeader(new Replica(other.broker(), other.incarnation()), remaining, List.of());
+            }
+        }
+        return null;
     }
 
     void onLogGrew(long logEndBefore, long nowNs) {

@@ -110,6 +110,12 @@ public final class PartitionLeader {
 
     /** Handles a fetch that does not diverge. */
     public FetchCheck onFollowerFetch(int broker, long incarnation, int leaderEpoch, long fetchOffset, long nowNs) {
+        return onFollowerFetch(broker, incarnation, leaderEpoch, fetchOffset, ReplicaStorage.WRITABLE, nowNs);
+    }
+
+    /** Handles a fetch that does not diverge. A follower that cannot write is kept out of the ISR. */
+    public FetchCheck onFollowerFetch(
+            int broker, long incarnation, int leaderEpoch, long fetchOffset, ReplicaStorage storage, long nowNs) {
         IsrTracker tracker = tracker();
         int epoch = tracker.stored().leaderEpoch();
         if (leaderEpoch != epoch) {
@@ -125,6 +131,7 @@ public final class PartitionLeader {
         if (fetchOffset > highWatermark.logEndOffset()) {
             return FetchCheck.BEYOND_LOG_END;
         }
+        progress.onStorage(storage);
         progress.onFetch(incarnation, fetchOffset, highWatermark.logEndOffset(), nowNs);
         decide(tracker, nowNs);
         return FetchCheck.OK;
@@ -161,6 +168,22 @@ public final class PartitionLeader {
             progress.onDead(incarnation);
             decide(tracker, nowNs);
         }
+    }
+
+    /** Keeps a follower whose log has failed out of the ISR until it fetches again. */
+    public void onFollowerLogFailed(int broker, long incarnation, long nowNs) {
+        IsrTracker tracker = tracker();
+        ReplicaProgress follower = tracker.progress(broker);
+        if (follower != null && !follower.isSuperseded(incarnation)) {
+            follower.onStorage(ReplicaStorage.FAILED);
+            decide(tracker, nowNs);
+        }
+    }
+
+    /** Sets whether the local disk is full. While it is, the leader proposes a successor as soon as there is one. */
+    public void onDiskFull(boolean isFull, long nowNs) {
+        tracker().onDiskFull(isFull);
+        decide(tracker(), nowNs);
     }
 
     /** Sets the running brokers, before or after {@link #begin}. No follower can join the ISR until this is called. */

@@ -34,6 +34,8 @@ final class ReplicaProgress {
     /** False from removal from the ISR until the next fetch, since the follower may have stopped. */
     private boolean fetchedSinceLeft = true;
 
+    private ReplicaStorage storage = ReplicaStorage.WRITABLE;
+
     ReplicaProgress(int broker, LagLimit lag) {
         this.broker = broker;
         this.lag = lag;
@@ -138,9 +140,21 @@ final class ReplicaProgress {
         return fetchedAsStored && fetchedAsProposed ? fetchOffset : NEVER;
     }
 
+    void onStorage(ReplicaStorage reported) {
+        storage = reported;
+    }
+
+    /** Returns whether this is a running ISR member with the leader's whole log. */
+    boolean canTakeOver(long logEndOffset) {
+        return storedIncarnation >= 0 && storedIncarnation == registeredIncarnation && acknowledged() >= logEndOffset;
+    }
+
     boolean mustLeave(long logEndOffset, boolean registrationsKnown, long nowNs) {
         if (storedIncarnation < 0) {
             return false;
+        }
+        if (storage != ReplicaStorage.WRITABLE) {
+            return true;
         }
         if (storedIncarnation < incarnation
                 || storedIncarnation < registeredIncarnation
@@ -159,6 +173,9 @@ final class ReplicaProgress {
     }
 
     boolean mayJoin(long joinOffset, long logEndOffset) {
+        if (storage != ReplicaStorage.WRITABLE) {
+            return false;
+        }
         return storedIncarnation < 0
                 && incarnation >= 0
                 && fetchOffset >= joinOffset
@@ -177,6 +194,9 @@ final class ReplicaProgress {
         }
         if (storedIncarnation <= suspectUpTo) {
             return "is down";
+        }
+        if (storage != ReplicaStorage.WRITABLE) {
+            return storage == ReplicaStorage.FULL ? "has a full disk" : "has a failed log";
         }
         long maxMs = lag.maxNs() / 1_000_000;
         return nowNs - caughtUpNs > lag.maxNs()

@@ -44,6 +44,7 @@ final class AppendStage {
     private final LeaseRule lease;
     private final LaneCounters counters;
     private final LaneFaults faults;
+    private final FullLogs fullLogs;
     private final RecordBatch batch = new RecordBatch();
     private final Consumer<LanePartition> forget = this::forgetRole;
 
@@ -52,12 +53,14 @@ final class AppendStage {
             PartitionMap<ServedPartition> served,
             LeaseRule lease,
             LaneCounters counters,
-            LaneFaults faults) {
+            LaneFaults faults,
+            FullLogs fullLogs) {
         this.partitions = partitions;
         this.served = served;
         this.lease = lease;
         this.counters = counters;
         this.faults = faults;
+        this.fullLogs = fullLogs;
     }
 
     void onEvent(ReplicationEvent event) {
@@ -168,6 +171,7 @@ final class AppendStage {
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.INVALID_REQUEST, e.getMessage());
         } catch (DiskFullException e) {
+            fullLogs.add(partition, e);
             event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
         } catch (StorageException e) {
             fail(event, partition, e);
@@ -251,6 +255,7 @@ final class AppendStage {
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
         } catch (DiskFullException e) {
+            fullLogs.add(partition, e);
             event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
         } catch (StorageException e) {
             fail(event, partition, e);

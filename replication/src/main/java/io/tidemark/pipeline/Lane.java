@@ -61,6 +61,7 @@ final class Lane implements ReplicaSink {
     private final Long2ObjectHashMap<InboundConnection> connections = new Long2ObjectHashMap<>();
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
     private final LaneFaults faults = new LaneFaults();
+    private final FullLogs fullLogs = new FullLogs(faults);
     private final LocalAcceptor<InboundConnection> localClients =
             new LocalAcceptor<>(connection -> accept(connection, true));
     private final AppendStage append;
@@ -88,7 +89,7 @@ final class Lane implements ReplicaSink {
         fetches = new FetchService(served, faults, context.counters().fetchReplies());
         consumes = new ConsumeService(served, faults, config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, this);
-        append = new AppendStage(partitions, served, context.lease(), context.counters(), faults);
+        append = new AppendStage(partitions, served, context.lease(), context.counters(), faults, fullLogs);
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
         dispatcher = new RequestDispatcher(this, context, partitions, fetches);
@@ -235,6 +236,7 @@ final class Lane implements ReplicaSink {
         int work = 0;
         try {
             if (fenceCause == null) {
+                fullLogs.onTime(nowNs());
                 work += progress.onTime(nowNs());
                 work += completion.onTime(progress.advanced(), nowNs());
                 work += fetcher.onTime(nowNs());
@@ -255,7 +257,7 @@ final class Lane implements ReplicaSink {
             return Long.MAX_VALUE;
         }
         long stagesNs = Math.min(progress.deadlineNs(), completion.deadlineNs());
-        return Math.min(Math.min(stagesNs, fetcher.deadlineNs()), nextHourNs);
+        return Math.min(Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), nextHourNs));
     }
 
     @Override

@@ -380,7 +380,7 @@ final class ProgressStage {
         int epoch = partition.leaderEpoch();
         endRole(partition);
         partition.served.resign(epoch);
-        fetcher.unfollow(partition.followed);
+        fetcher.onLogFailed(partition.followed);
         fetches.onRoleChanged(partition.served, nowNs);
         consumes.onRoleChanged(partition.served);
         markChanged(partition);

@@ -22,7 +22,11 @@ public final class Schema {
         message(0, shape("HelloReply", 14).data("clusterId", "message"));
         message(0, shape("ProduceRequest", 37));
         message(0, shape("ProduceReply", 26).data("message"));
-        message(0, shape("FetchRequest", 32).group(shape("partitions", 44)).group(shape("forgotten", 20)));
+        message(
+                0,
+                shape("FetchRequest", 32)
+                        .group(shape("partitions", 44).since(1).fields(1))
+                        .group(shape("forgotten", 20).since(1).fields(1)));
         message(0, shape("FetchReply", 10).group(shape("partitions", 58)));
         message(0, shape("ConsumeRequest", 52));
         message(0, shape("ConsumeReply", 42).data("message"));

@@ -85,10 +85,14 @@ final class Cluster implements AutoCloseable {
 
     /** Starts a broker, reusing its data directory if it has one. */
     Broker start(int id) {
+        return start(id, UnaryOperator.identity());
+    }
+
+    Broker start(int id, UnaryOperator<BrokerConfig.Builder> settings) {
         Coordination client = store.connect(
                 CoordinationConfig.builder().clientName("client-" + id).build());
         try {
-            Broker broker = Broker.start(config(id).build(), client);
+            Broker broker = Broker.start(settings.apply(config(id)).build(), client);
             // A restarted broker keeps its port.
             ports.put(
                     id,

@@ -218,6 +218,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
                 .leaderEpoch(epoch)
                 .fetchOffset(follower.position)
                 .flushedOffset(0)
+                .diskFull((short) 0)
                 .lastFetchedEpoch(follower.position == 0 ? -1 : epoch);
         request.forgottenCount(0);
         fetches.onRequest(session, reader.fetchRequest(writer.buffer(), 0, writer.length()), follower.position);

@@ -55,6 +55,7 @@ final class DiskFaults implements FaultFamily {
             case READ_ONLY -> {
                 if (fault.number() % 2 == 0) {
                     disk.fillDisk();
+                    broker.hasRunOutOfSpace = true;
                 } else {
                     CHANGING.forEach(call -> disk.failAll(call, file -> true, new IOException("injected: read-only")));
                 }
@@ -63,6 +64,7 @@ final class DiskFaults implements FaultFamily {
             }
             default -> {
                 disk.failNth(Call.WRITE, nth, new NoSpaceException("injected: no space"));
+                broker.hasRunOutOfSpace = true;
                 nemesis.reached("disk full");
             }
         }

@@ -37,7 +37,8 @@ final class DiskScenarios {
             long incarnation = SeenRecord.incarnationIn(scenario.record().isr(), follower.id);
             fail(scenario, follower, Call.FORCE);
             scenario.send(3);
-            scenario.awaitInSync(follower, false);
+            scenario.runFor(Scenario.SECOND_NS / 2);
+            assertTrue(!scenario.isInSync(follower));
             scenario.commit(5);
 
             scenario.awaitInSync(follower, true);

@@ -263,6 +263,8 @@ final class Oracle implements SimBroker.Listener {
             }
             if (!before.leader().equals(next.leader())) {
                 leaderChanges++;
+            }
+            if (!before.leader().equals(next.leader()) && !isHandover(before, next)) {
                 if (next.controllerEpoch() != controllerEpoch) {
                     throw new SimViolation(
                             "C-01",
@@ -291,6 +293,18 @@ final class Oracle implements SimBroker.Listener {
                 && process.incarnation() == before.leader().incarnation()
                 && before.isr().containsAll(next.isr())
                 && next.isr().containsAll(before.isr());
+    }
+
+    /** Returns whether a leader whose disk has been full named its own successor (R12a). */
+    private boolean isHandover(SeenRecord before, SeenRecord next) {
+        return cluster.brokers().stream()
+                        .anyMatch(broker -> broker.id == before.leader().broker() && broker.hasRunOutOfSpace)
+                && next.controllerEpoch() == before.controllerEpoch()
+                && next.isr().size() >= next.minIsr()
+                && next.isr()
+                        .equals(before.isr().stream()
+                                .filter(member -> !member.equals(before.leader()))
+                                .toList());
     }
 
     /** A running leader may be replaced only by the preferred leader or by a reassignment. */

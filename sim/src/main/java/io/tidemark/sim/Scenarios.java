@@ -18,6 +18,7 @@ final class Scenarios {
             DiskScenarios.class,
             ElectionScenarios.class,
             EpochScenarios.class,
+            FullDiskScenarios.class,
             IsrScenarios.class,
             MoveScenarios.class,
             OutageScenarios.class,

@@ -62,6 +62,7 @@ final class SimBroker {
     }
 
     final int id;
+    boolean hasRunOutOfSpace;
     final SimMachine machine;
     private final SimCluster cluster;
     private final Path home;

@@ -1,0 +1,66 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertEquals;
+import static io.tidemark.sim.Checks.assertTrue;
+
+import java.util.List;
+
+/** Disks fill up under live brokers (R8, R12a). */
+final class FullDiskScenarios {
+    void shouldMoveLeadershipOffAFullDiskAndRejoinWhenSpaceReturns() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimBroker full = scenario.leader();
+            fillAndSend(scenario, List.of(full));
+            assertTrue(scenario.leader() != full);
+            checkOutOfSyncUntilFreed(scenario, full);
+        }
+    }
+
+    void shouldRemoveAFollowerWithAFullDiskWithinASecond() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimBroker full = scenario.replica(0, scenario.leader());
+            fillAndSend(scenario, List.of(full));
+            checkOutOfSyncUntilFreed(scenario, full);
+        }
+    }
+
+    void shouldStopMovingLeadershipWhenAllDisksAreFull() {
+        for (int minIsr = 1; minIsr <= 3; minIsr++) {
+            try (Scenario scenario = new Scenario(3, 3, minIsr)) {
+                fillAndSend(scenario, scenario.cluster.brokers());
+                scenario.runFor(10 * Scenario.SECOND_NS);
+                assertEquals(3 - minIsr, scenario.record().partitionEpoch());
+                assertEquals(minIsr, scenario.record().isr().size());
+                scenario.cluster.brokers().forEach(FullDiskScenarios::free);
+                scenario.await("all are in sync", () -> scenario.record().isr().size() == 3);
+                scenario.end();
+            }
+        }
+    }
+
+    /** The logs are empty, so the first record needs an allocation. */
+    private static void fillAndSend(Scenario scenario, List<SimBroker> brokers) {
+        for (SimBroker broker : brokers) {
+            broker.disk().fillDisk();
+            broker.hasRunOutOfSpace = true;
+            scenario.cluster.oracle().onDiskFault(broker);
+        }
+        scenario.send(1);
+        scenario.runFor(Scenario.SECOND_NS);
+    }
+
+    private static void checkOutOfSyncUntilFreed(Scenario scenario, SimBroker full) {
+        assertTrue(!scenario.isInSync(full));
+        scenario.commit(5);
+        scenario.runFor(10 * Scenario.SECOND_NS);
+        assertEquals(1, scenario.record().partitionEpoch());
+        free(full);
+        scenario.awaitInSync(full, true);
+        scenario.commit(3);
+        scenario.end();
+    }
+
+    private static void free(SimBroker broker) {
+        broker.disk().heal();
+    }
+}
