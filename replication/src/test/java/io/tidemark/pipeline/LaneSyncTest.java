@@ -245,7 +245,7 @@ class LaneSyncTest extends LaneFixture {
         assertFencedAfterFailedForce(1);
     }
 
-    // The follower is removed for lag, and the leader continues.
+    // The follower reports the failure and is removed at once, and the leader continues.
     @Test
     void shouldFenceThePartitionWhenAFollowerCannotFsync() throws IOException {
         assertFencedAfterFailedForce(3);
@@ -276,8 +276,6 @@ class LaneSyncTest extends LaneFixture {
             if (broker == 1) {
                 assertEquals(ErrorCode.STORAGE_ERROR, client.reply(all).code());
             } else {
-                assertFalse(client.isReplied(all));
-                cluster.advanceMs(LaneCluster.LAG_NS / 1_000_000 + 1000);
                 assertEquals(ErrorCode.NONE, client.reply(all).code());
                 List<Replica> isr = cluster.state(pid).isr();
                 assertEquals(before.isr().subList(0, 2), isr);
