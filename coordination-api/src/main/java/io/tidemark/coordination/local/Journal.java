@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file of a durable store: a snapshot followed by one frame per group of commits. On opening, and when it grows too
- * large, a new file is written, fsynced and renamed over it, so only the last frame can ever be incomplete. Unusable
- * after a failure. Not thread-safe.
+ * large, a new file is written, fsynced and renamed over it, so only the last frame can ever be incomplete. After a
+ * failure, {@link #compact} must succeed before the next append. Not thread-safe.
  */
 final class Journal implements AutoCloseable {
     static final String FILE = "coordination.journal";

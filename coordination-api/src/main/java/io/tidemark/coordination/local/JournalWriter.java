@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JournalWriter implements AutoCloseable {
     private static final long GROUP_SIZE_BYTES_MAX = 4L * 1024 * 1024;
+    private static final long RETRY_NS = Duration.ofMillis(250).toNanos();
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final Journal journal;
@@ -31,12 +32,17 @@ final class JournalWriter implements AutoCloseable {
     private final ReentrantLock lock;
     private final Condition changed;
     private final Runnable onFailure;
+    private final Runnable onRecovery;
     private final Thread thread;
     private final Deque<Step> steps = new ArrayDeque<>();
     private List<Change> recorded = new ArrayList<>();
     private boolean closing;
     private boolean ended;
-    /** Written by the thread, once. */
+    /** Whether the failure is an I/O error, which rewriting the journal repairs. Confined to the thread. */
+    private boolean isRecoverable;
+
+    private long retryInNs = RETRY_NS;
+    /** Written by the thread. */
     private volatile @Nullable Throwable failure;
 
     /** The changes, resulting revision and deferred actions of one critical section. */
@@ -45,12 +51,13 @@ final class JournalWriter implements AutoCloseable {
     /** Steps that are fsynced together. If present, the snapshot is written instead of their changes. */
     private record Group(List<Step> steps, @Nullable List<Entry> snapshot) {}
 
-    JournalWriter(Journal journal, StoreState state, ReentrantLock lock, Runnable onFailure) {
+    JournalWriter(Journal journal, StoreState state, ReentrantLock lock, Runnable onFailure, Runnable onRecovery) {
         this.journal = journal;
         this.state = state;
         this.lock = lock;
         this.changed = lock.newCondition();
         this.onFailure = onFailure;
+        this.onRecovery = onRecovery;
         this.thread = SystemSeam.newDaemonThread("coordination-local-journal", this::run);
     }
 
@@ -102,9 +109,15 @@ final class JournalWriter implements AutoCloseable {
     }
 
     private boolean writeNextGroup() {
+        while (isRecoverable && awaitRetry()) {
+            recover();
+        }
         Group group = take();
         try {
             makeDurable(group);
+        } catch (IOException failed) {
+            fail(failed);
+            isRecoverable = true;
         } catch (Throwable failed) {
             fail(failed);
         }
@@ -112,6 +125,59 @@ final class JournalWriter implements AutoCloseable {
             step.after().forEach(this::runDeferred);
         }
         return !group.steps().isEmpty();
+    }
+
+    /** Waits until the next recovery attempt is due. Returns false as soon as there is other work. */
+    private boolean awaitRetry() {
+        lock.lock();
+        try {
+            while (steps.isEmpty() && !closing) {
+                if (retryInNs <= 0) {
+                    retryInNs = RETRY_NS;
+                    return true;
+                }
+                try {
+                    retryInNs = changed.awaitNanos(retryInNs);
+                } catch (InterruptedException ignored) {
+                    // Only close() stops this thread.
+                }
+            }
+            return false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Writes the state to a new file, because a repeated fsync of the old one could falsely succeed. */
+    private void recover() {
+        long revision;
+        List<Entry> snapshot;
+        lock.lock();
+        try {
+            if (!steps.isEmpty()) {
+                return;
+            }
+            revision = state.revision();
+            snapshot = state.entries();
+        } finally {
+            lock.unlock();
+        }
+        try {
+            journal.compact(revision, snapshot);
+        } catch (IOException stillFailing) {
+            return;
+        }
+        lock.lock();
+        try {
+            // If a lease expired meanwhile, try again: watches must get a snapshot before any further change.
+            if (state.revision() == revision) {
+                isRecoverable = false;
+                failure = null;
+                onRecovery.run();
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void runDeferred(Runnable action) {
@@ -168,6 +234,7 @@ final class JournalWriter implements AutoCloseable {
     }
 
     private void fail(Throwable cause) {
+        isRecoverable = false;
         if (failure == null) {
             failure = cause;
             BackgroundFailures.run("ending the sessions of a local: store", onFailure);

@@ -144,9 +144,9 @@ final class LocalCoordination implements Coordination {
             if (failure == null) {
                 result.settle(value);
             } else if (wrote) {
-                result.fail(new OutcomeUnknownException(store.failureText(), failure));
+                result.fail(new OutcomeUnknownException(store.failureText(failure), failure));
             } else {
-                result.fail(new ConnectionLostException(store.failureText(), failure));
+                result.fail(new ConnectionLostException(store.failureText(failure), failure));
             }
         });
     }
@@ -191,7 +191,7 @@ final class LocalCoordination implements Coordination {
         }
         Throwable broken = store.failure();
         if (broken != null) {
-            after.add(() -> result.fail(new ConnectionLostException(store.failureText(), broken)));
+            after.add(() -> result.fail(new ConnectionLostException(store.failureText(broken), broken)));
             return false;
         }
         CoordinationException failure = link.takeFailure();
@@ -311,7 +311,7 @@ final class LocalCoordination implements Coordination {
             if (failure == null) {
                 state.run();
             } else {
-                feed.offerDegraded(new ConnectionLostException(store.failureText(), failure));
+                feed.offerDegraded(new ConnectionLostException(store.failureText(failure), failure));
             }
         };
         if (link.holdsDeliveries()) {

@@ -7,6 +7,7 @@ import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.spi.SystemSeam;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ public final class LocalStore implements AutoCloseable {
         state.restore(opened.recovered().entries().values(), opened.recovered().revision());
         this.clock = clock;
         this.timer = ownThread ? new StoreTimer("coordination-local-timer", this::tick, this::nextTickNs) : null;
-        this.journal = new JournalWriter(opened, state, lock, this::onJournalFailure);
+        this.journal = new JournalWriter(opened, state, lock, this::onJournalFailure, this::onJournalRecovery);
         this.sizeBytesMax = limits.storeSizeBytesMax();
         this.place = directory.path();
         // Session ids determine key ownership, so a later process must not reuse them.
@@ -214,9 +215,15 @@ public final class LocalStore implements AutoCloseable {
         return journal == null ? null : journal.failure();
     }
 
-    String failureText() {
-        return "the local: store has failed and rejects all calls: directory=" + place + ", reason=" + failure()
-                + "; check the disk, then close and reopen the store";
+    String failureText(Throwable cause) {
+        return "the local: store has failed and rejects all calls: directory=" + place + ", reason=" + cause
+                + (cause instanceof IOException
+                        ? "; check the disk, the store resumes once it can write"
+                        : "; close and reopen the store");
+    }
+
+    private void onJournalRecovery() {
+        locked(after -> clients.forEach(client -> client.resync(after)));
     }
 
     private void onJournalFailure() {

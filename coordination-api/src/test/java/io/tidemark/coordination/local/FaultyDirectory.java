@@ -68,6 +68,11 @@ final class FaultyDirectory implements StoreDirectory {
         stepsLeft = more;
     }
 
+    synchronized void repair() {
+        crashed = false;
+        stepsLeft = NEVER;
+    }
+
     synchronized long steps() {
         return steps;
     }

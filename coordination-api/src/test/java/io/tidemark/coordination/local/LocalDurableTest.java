@@ -201,7 +201,7 @@ final class LocalDurableTest {
 
     // The disk fails: the write on its way is unknown, sessions end, watches are stale, everything later fails.
     @Test
-    void shouldFailPermanentlyAfterAFailedWrite() {
+    void shouldRejectCallsWhileWritesFail() {
         FaultyDirectory disk = FaultyDirectory.working();
         try (LocalStore store = open(disk);
                 Coordination client = store.connect(DIRECT)) {
@@ -215,12 +215,33 @@ final class LocalDurableTest {
                 assertEquals(
                         "the local: store has failed and rejects all calls: directory=/faulty,"
                                 + " reason=java.io.IOException: planned crash;"
-                                + " check the disk, then close and reopen the store",
+                                + " check the disk, the store resumes once it can write",
                         failure.getMessage());
             }
         }
         assertEquals(0, disk.openOutputs());
         assertTrue(!disk.isLocked(), "the directory is unlocked");
+    }
+
+    @Test
+    void shouldResumeOnceTheDiskWorks() {
+        FaultyDirectory disk = FaultyDirectory.working();
+        try (LocalStore store = open(disk);
+                Coordination client = store.connect(DIRECT)) {
+            committed(client.commit(put("/before", 1)));
+            disk.crashAfter(5);
+            Await.failure(OutcomeUnknownException.class, client.commit(put("/unknown", 1)));
+            disk.repair();
+            Await.until(() -> "the store did not recover", () -> store.failure() == null);
+            Await.value(client.openSession(TTL));
+            committed(client.commit(put("/after", 1)));
+        }
+        try (LocalStore store = open(disk.afterPowerFailure());
+                Coordination client = store.connect(DIRECT)) {
+            for (String path : List.of("/before", "/unknown", "/after")) {
+                assertTrue(Await.value(client.get(Key.of(path), ReadMode.LOCAL)).isPresent(), path);
+            }
+        }
     }
 
     // Concurrent commits share fsyncs.
