@@ -1,8 +1,9 @@
 package io.tidemark.log;
 
 /**
- * Thrown when disk space or quota is exhausted. The operation had no effect, the log remains usable, and the call can
- * be retried once space is freed.
+ * Thrown when disk space, quota or file descriptors are exhausted.
+ * The operation had no effect, the log remains usable, and the call can
+ * be retried once they are available.
  */
 public final class DiskFullException extends StorageException {
     private static final long serialVersionUID = 1L;

@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +18,8 @@ import java.util.List;
  *     heap. A 1 GiB segment needs 2 MiB, plus 4 MiB if searched by time. Reloading an evicted index takes about a
  *     millisecond.
  * @param writersMax maximum logs that keep an idle active segment mapped and open, 1 to {@value #MAPPINGS_MAX}; default
- *     1024. Each uses a mapping and a file descriptor; reopening adds tens of microseconds to an append.
+ *     1024, or an eighth of the limit on open files if that is less.
+ *     Each uses a mapping and a file descriptor; reopening adds tens of microseconds to an append.
  * @param checkpointInterval minimum time between checkpoints that advance recovery points, 0 or more; default 5 s. A
  *     stale recovery point lengthens recovery but loses no data.
  * @param retentionInterval time between retention checks, 0 or more; default 30 s
@@ -106,7 +108,7 @@ public record LogStoreConfig(
     public static final class Builder {
         private int mappingsMax = 1024;
         private long indexMemoryBytes = Runtime.getRuntime().maxMemory() / HEAP_PART;
-        private int writersMax = 1024;
+        private int writersMax = (int) Math.max(1, Math.min(1024, SystemFileSystem.openFilesMax() / 8));
         private Duration checkpointInterval = Duration.ofSeconds(5);
         private Duration retentionInterval = Duration.ofSeconds(30);
         private long bytesMax = LogConfig.UNLIMITED;

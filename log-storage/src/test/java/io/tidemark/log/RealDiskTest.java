@@ -38,6 +38,8 @@ class RealDiskTest {
     private static List<String> onSmallDisk(Path mount, String... unshare) {
         final List<String> words = new ArrayList<>(List.of(unshare));
         words.addAll(List.of("bash", "-c", "mount -t tmpfs -o size=12m tmpfs \"$0\" && exec \"$@\"", mount.toString()));
+        // Error messages are in German where that translation is installed.
+        words.addAll(List.of("env", "LC_ALL=C.UTF-8", "LANGUAGE=de"));
         return words;
     }
 

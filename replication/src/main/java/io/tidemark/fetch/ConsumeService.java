@@ -5,6 +5,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
@@ -295,7 +296,9 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.OFFSET_OUT_OF_RANGE);
             return true;
         } catch (StorageException e) {
-            faults.onFault(partition, e);
+            if (!NoDescriptorException.explains(e)) {
+                faults.onFault(partition, e);
+            }
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
         }

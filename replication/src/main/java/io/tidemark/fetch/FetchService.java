@@ -5,6 +5,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.FetchCheck;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
@@ -374,7 +375,9 @@ public final class FetchService {
             entry.setResult(ErrorCode.OFFSET_OUT_OF_RANGE);
             return true;
         } catch (StorageException e) {
-            faults.onFault(partition, e);
+            if (!NoDescriptorException.explains(e)) {
+                faults.onFault(partition, e);
+            }
             entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         }

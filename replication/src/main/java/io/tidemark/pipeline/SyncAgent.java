@@ -1,6 +1,9 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
@@ -24,6 +27,9 @@ public final class SyncAgent implements Agent {
     private final String name;
     private final LaneProxy lane;
     private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
+    /** Requests that found no free file descriptor. */
+    private final Queue<LanePartition> deferred = new ArrayDeque<>();
+
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong replies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
@@ -72,6 +78,10 @@ public final class SyncAgent implements Agent {
     @Override
     public int doWork() {
         int work = 0;
+        // Retries do not count as work, so that the thread idles between them.
+        for (int left = deferred.size(); left > 0 && publishResult(); left--) {
+            fsync(deferred.remove());
+        }
         while (publishResult() && work < FSYNCS_PER_CYCLE) {
             LanePartition next = queue.poll();
             if (next == null) {
@@ -88,6 +98,10 @@ public final class SyncAgent implements Agent {
         try {
             partition.log.flush();
         } catch (StorageException | IllegalStateException | InternalError e) {
+            if (NoDescriptorException.explains(e) && !partition.log.isFailed()) {
+                deferred.add(partition);
+                return;
+            }
             // The log failed, was closed, or hit a mapped-memory fault, so nothing may be acknowledged.
             failure = e;
         }

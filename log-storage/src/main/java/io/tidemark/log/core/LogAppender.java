@@ -7,6 +7,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogDurability;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
 import io.tidemark.log.codec.Decompressor;
 import io.tidemark.log.format.AppendTimeStamp;
@@ -17,6 +18,7 @@ import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.RecordFields;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
@@ -233,8 +235,19 @@ public final class LogAppender {
         } catch (final NoSpaceException e) {
             rejectedLength = length;
             throw state.diskFull(e);
+        } catch (final NoDescriptorException e) {
+            rejectedLength = length;
+            throw state.noDescriptor("batch was not appended", e);
+
         } catch (final IOException | CorruptLogException e) {
             throw state.fail("batch cannot be appended", e);
+        } catch (final StorageException e) {
+            // Loading the indexes of a parked segment opens files too.
+            if (!NoDescriptorException.explains(e) || state.isFailed()) {
+                throw e;
+            }
+            rejectedLength = length;
+            throw state.noDescriptor("batch was not appended", e);
         } catch (final InternalError e) {
             // A mapped page is inaccessible. The JVM may throw this some time after the access.
             throw state.fail("mapped memory cannot be accessed", e);
@@ -254,10 +267,15 @@ public final class LogAppender {
             writerFor(rejectedLength, end(), end()).reserve(rejectedLength);
             rejectedLength = 0;
             return true;
-        } catch (final NoSpaceException e) {
+        } catch (final NoSpaceException | NoDescriptorException e) {
             return false;
         } catch (final IOException | CorruptLogException | InternalError e) {
             throw state.fail("space cannot be allocated", e);
+        } catch (final StorageException e) {
+            if (!NoDescriptorException.explains(e)) {
+                throw e;
+            }
+            return false;
         }
     }
 
@@ -344,7 +362,7 @@ public final class LogAppender {
         settle();
         try {
             return (mustRoll ? rollIdle() : 0) + (mustPark ? park() : 0);
-        } catch (final NoSpaceException e) {
+        } catch (final NoSpaceException | NoDescriptorException e) {
             // Nothing happened; maintenance will ask again.
             return 0;
         } catch (final IOException e) {

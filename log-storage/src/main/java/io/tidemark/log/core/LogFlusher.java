@@ -1,5 +1,6 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.segment.LogView;
@@ -40,6 +41,9 @@ public final class LogFlusher {
             state.requireWritable();
             try {
                 forceUpTo(upToOffset);
+            } catch (final NoDescriptorException e) {
+                throw state.noDescriptor("log was not flushed", e);
+
             } catch (final IOException | InternalError e) {
                 throw state.fail("log cannot be flushed to disk", e);
             }
@@ -52,6 +56,9 @@ public final class LogFlusher {
             state.requireWritable();
             try {
                 forceUpTo(state.view().endOffset());
+            } catch (final NoDescriptorException e) {
+                throw state.noDescriptor("log was not flushed", e);
+
             } catch (final IOException | InternalError e) {
                 throw state.fail("log cannot be flushed to disk", e);
             }
@@ -144,9 +151,10 @@ public final class LogFlusher {
                 && nowMs - unforcedSinceMs < state.config().flushInterval().toMillis()) {
             return 0;
         }
-        unforcedSinceMs = UNKNOWN;
         synchronized (state.flushLock()) {
-            return state.isClosed() || state.isFailed() ? 0 : force(false);
+            final int forced = state.isClosed() || state.isFailed() ? 0 : force(false);
+            unforcedSinceMs = UNKNOWN;
+            return forced;
         }
     }
 
@@ -159,7 +167,12 @@ public final class LogFlusher {
             if (state.isClosed() || state.isFailed() || state.writer() != null) {
                 return 0;
             }
-            force(false);
+            try {
+                force(false);
+            } catch (final NoDescriptorException e) {
+                state.setParked(true);
+                return 0;
+            }
             return 1;
         }
     }
@@ -218,7 +231,7 @@ public final class LogFlusher {
             sealClosed(view);
             view.active().seal();
             storeEpochs();
-        } catch (final NoSpaceException e) {
+        } catch (final NoSpaceException | NoDescriptorException e) {
             // All batches are durable. Missing derived files are rebuilt on demand.
         }
         state.cleanup().run(state.files().directory());

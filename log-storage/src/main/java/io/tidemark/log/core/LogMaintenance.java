@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The maintenance operations on one log. Maintenance thread only, unless stated otherwise. */
 public final class LogMaintenance {
+    private static final long DESCRIPTOR_RETRY_MS = 100;
+
     private final Log log;
     private final LogState state;
     private final LogAppender appender;
@@ -17,6 +20,7 @@ public final class LogMaintenance {
     private final WriterGuard ownership;
     private final ClosedSegments closedSegments;
     private boolean isMarked;
+    private long retryAtMs = Long.MIN_VALUE;
 
     public LogMaintenance(
             Log log,
@@ -46,8 +50,20 @@ public final class LogMaintenance {
         if (state.isClosed() || state.isFailed()) {
             return 0;
         }
-        retention.observe(nowMs);
-        return flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
+        if (nowMs < retryAtMs) {
+            return 0;
+        }
+        try {
+            retention.observe(nowMs);
+            state.removal().resume();
+            return flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
+        } catch (final IOException | StorageException e) {
+            if (!NoDescriptorException.explains(e)) {
+                throw e;
+            }
+            retryAtMs = nowMs + DESCRIPTOR_RETRY_MS;
+            return 0;
+        }
     }
 
     public void fail(Throwable cause) {

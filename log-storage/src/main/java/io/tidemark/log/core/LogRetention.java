@@ -6,7 +6,7 @@ import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.segment.LogView;
@@ -43,7 +43,7 @@ public final class LogRetention {
 
     public LogRetention(LogState state) {
         this.state = state;
-        removal = new SegmentRemoval(state);
+        removal = state.removal();
         snapshots = new SnapshotFiles(state);
         final LogView view = state.view();
         generation = view.generation();
@@ -207,6 +207,9 @@ public final class LogRetention {
                 checkpointStart(offset);
                 drop(state.view().floor(offset), offset);
                 return offset;
+            } catch (final NoDescriptorException e) {
+                throw state.noDescriptor("records cannot be deleted", e);
+
             } catch (final IOException e) {
                 throw state.fail("records cannot be deleted", e);
             }
@@ -225,12 +228,13 @@ public final class LogRetention {
     /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
         final LogView before = state.advanceStart(dropped, startOffset);
-        // Oldest first, each durable before the next: a power failure leaves no hole.
         for (int i = 0; i < dropped; i++) {
-            final Segment segment = before.segment(i);
-            final List<MappedFile> mappings = segment.retire();
-            removal.markDeleted(segment);
-            removal.deleteWhenUnleased(segment, mappings);
+            removal.expire(before.segment(i));
+        }
+        try {
+            removal.removeExpired();
+        } catch (final NoDescriptorException e) {
+            // Maintenance removes the remaining files.
         }
         snapshots.startAt(startOffset);
     }

@@ -45,6 +45,7 @@ public final class LogState {
 
     private final StoreContext host;
     private final LogSignal signal = new LogSignal();
+    private final SegmentRemoval removal = new SegmentRemoval(this);
     /** Outcomes of Kafka transactions, loaded on demand. */
     private final TransactionMarkers transactions = new TransactionMarkers();
 
@@ -162,6 +163,14 @@ public final class LogState {
                 cause);
     }
 
+    /** Returns the error for a lack of file descriptors, which does not fail the log. */
+    DiskFullException noDescriptor(String what, Throwable cause) {
+        return new DiskFullException(
+                what + ", out of file descriptors: log=" + partition + ", directory=" + logDir.directory()
+                        + "; close some files or raise the limit (ulimit -n), then try again",
+                cause);
+    }
+
     /**
      * Returns the error for mapped memory that a reader cannot have. The log does not fail by it.
      *
@@ -210,6 +219,10 @@ public final class LogState {
 
     public StoreCallbacks callbacks() {
         return host.owner();
+    }
+
+    SegmentRemoval removal() {
+        return removal;
     }
 
     EpochHistory history() {

@@ -1,9 +1,12 @@
 package io.tidemark.log.core;
 
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.recovery.TruncationMarker;
@@ -28,7 +31,7 @@ public final class LogTruncation {
 
     public LogTruncation(LogState state) {
         this.state = state;
-        removal = new SegmentRemoval(state);
+        removal = state.removal();
         snapshots = new SnapshotFiles(state);
     }
 
@@ -58,6 +61,8 @@ public final class LogTruncation {
                 return cutAt(view, kept, position, newEnd[0]);
             } catch (final IOException e) {
                 throw state.fail("log cannot be truncated", e);
+            } catch (final StorageException e) {
+                throw failIfPartial(e);
             } catch (final InternalError e) {
                 throw state.fail("mapped memory cannot be accessed", e);
             }
@@ -88,14 +93,28 @@ public final class LogTruncation {
                 return cutAt(state.view(), 0, 0, offset);
             } catch (final IOException e) {
                 throw state.fail("log cannot be emptied", e);
+            } catch (final StorageException e) {
+                throw failIfPartial(e);
             }
         }
+    }
+
+    /** A segment that could not be opened may have stopped the truncation after some files were removed. */
+    private StorageException failIfPartial(StorageException e) {
+        return NoDescriptorException.explains(e) && !(e instanceof DiskFullException)
+                ? state.fail("log cannot be truncated", e)
+                : e;
     }
 
     private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
         final FileSystem fileSystem = state.files().fileSystem();
         // Files are durable only once their directory is.
-        state.directorySync().sync();
+        try {
+            state.directorySync().sync();
+            removal.removeExpired();
+        } catch (final NoDescriptorException e) {
+            throw state.noDescriptor("log cannot be truncated", e);
+        }
         lowerCheckpoints(view, kept, newEnd);
         final SegmentWriter writer = state.writer();
         if (writer != null) {
@@ -151,6 +170,9 @@ public final class LogTruncation {
         } catch (final NoSpaceException e) {
             state.setFlushedOffset(flushed);
             throw state.diskFull("log cannot be truncated", e);
+        } catch (final NoDescriptorException e) {
+            state.setFlushedOffset(flushed);
+            throw state.noDescriptor("log cannot be truncated", e);
         }
     }
 

@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Removes segment files: renames them durably, then deletes them after the last lease. Missing files are ignored.
@@ -15,9 +17,38 @@ import java.util.List;
  */
 final class SegmentRemoval {
     private final LogState state;
+    /** Segments below the log start whose files remain, oldest first. */
+    private final Queue<Expired> expired = new ConcurrentLinkedQueue<>();
+
+    private record Expired(Segment segment, List<MappedFile> mappings) {}
 
     SegmentRemoval(LogState state) {
         this.state = state;
+    }
+
+    /** Retires a segment below the log start and queues it for {@link #removeExpired}. */
+    void expire(Segment segment) throws IOException {
+        expired.add(new Expired(segment, segment.retire()));
+    }
+
+    /** Removes each queued segment durably before the next, so that a power failure leaves no gap. */
+    void removeExpired() throws IOException {
+        for (Expired next = expired.peek(); next != null; next = expired.peek()) {
+            markDeleted(next.segment());
+            deleteWhenUnleased(next.segment(), next.mappings());
+            expired.remove();
+        }
+    }
+
+    /** Continues a removal that ran out of file descriptors. Takes the flush lock itself. */
+    void resume() throws IOException {
+        if (!expired.isEmpty()) {
+            synchronized (state.flushLock()) {
+                if (!state.isClosed() && !state.isFailed()) {
+                    removeExpired();
+                }
+            }
+        }
     }
 
     /** Durably renames a segment for deletion. */

@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.ProducerSnapshot;
 import io.tidemark.log.segment.LogView;
@@ -36,21 +37,26 @@ public final class SnapshotFiles {
      * @return offsets, the largest first; empty when the directory cannot be read
      */
     public List<Long> between(long aboveOffset, long upToOffset) {
-        final List<Long> offsets = new ArrayList<>();
-        boolean isAny = false;
         try {
-            for (final Path path : state.files().fileSystem().list(state.files().directory())) {
-                final long offset =
-                        SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.SNAPSHOT);
-                isAny |= offset >= 0;
-                if (offset > aboveOffset && offset <= upToOffset) {
-                    offsets.add(offset);
-                }
-            }
+            return list(aboveOffset, upToOffset);
         } catch (final IOException e) {
             // Snapshots are optional; other operations report an unreadable directory.
             return List.of();
         }
+    }
+
+    private List<Long> list(long aboveOffset, long upToOffset) throws IOException {
+        final List<Long> offsets = new ArrayList<>();
+        boolean isAny = false;
+
+        for (final Path path : state.files().fileSystem().list(state.files().directory())) {
+            final long offset = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.SNAPSHOT);
+            isAny |= offset >= 0;
+            if (offset > aboveOffset && offset <= upToOffset) {
+                offsets.add(offset);
+            }
+        }
+
         state.setMayHaveSnapshots(isAny);
         offsets.sort(Comparator.reverseOrder());
         return offsets;
@@ -76,7 +82,7 @@ public final class SnapshotFiles {
         state.setMayHaveSnapshots(true);
         try {
             state.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, snapshot.encode());
-        } catch (final NoSpaceException e) {
+        } catch (final NoSpaceException | NoDescriptorException e) {
             // Snapshots are optional, and a partial file fails its checksum.
         }
     }
@@ -84,7 +90,7 @@ public final class SnapshotFiles {
     void truncateTo(long endOffset) throws IOException {
         state.setPendingSnapshot(null);
         state.setSnapshotOffset(Log.NO_OFFSET);
-        for (final long offset : between(endOffset, Long.MAX_VALUE)) {
+        for (final long offset : list(endOffset, Long.MAX_VALUE)) {
             delete(offset);
         }
     }

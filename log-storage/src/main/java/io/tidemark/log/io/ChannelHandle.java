@@ -123,7 +123,7 @@ final class ChannelHandle implements FileHandle {
         } catch (final ClosedChannelException e) {
             throw e;
         } catch (final IOException e) {
-            throw SystemFileSystem.translated(path, e);
+            throw OsErrors.ofWrite(path, e);
         } finally {
             restore(isInterrupted);
         }
@@ -242,7 +242,7 @@ final class ChannelHandle implements FileHandle {
         } catch (final ClosedChannelException e) {
             throw e;
         } catch (final IOException e) {
-            throw SystemFileSystem.translated(path, e);
+            throw OsErrors.ofWrite(path, e);
         } finally {
             restore(isInterrupted);
         }

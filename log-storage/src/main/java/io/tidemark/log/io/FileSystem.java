@@ -152,4 +152,14 @@ public interface FileSystem {
      * @return an id that was never returned before
      */
     UUID newId();
+
+    /**
+     * Tests whether overwriting a block needs free space, in which case logs do not write through mappings.
+     *
+     * @param directory an existing directory
+     * @return false by default
+     */
+    default boolean isCopyOnWrite(Path directory) {
+        return false;
+    }
 }

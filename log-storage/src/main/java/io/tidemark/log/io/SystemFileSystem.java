@@ -11,9 +11,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,8 @@ public final class SystemFileSystem implements FileSystem {
     private static final Set<StandardOpenOption> CREATE_NEW =
             Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
+    private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
+    private static final Pattern OPEN_FILES = Pattern.compile("Max open files +([0-9]{1,18}) ");
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     /** Creates an instance. */
@@ -40,19 +43,31 @@ public final class SystemFileSystem implements FileSystem {
             case CREATE_NEW -> CREATE_NEW;
         };
         try {
-            return new ChannelHandle(path, mode, FileChannel.open(path, options));
+            return new ChannelHandle(path, mode, OsErrors.open(path, () -> FileChannel.open(path, options)));
         } catch (final IOException e) {
-            throw translated(path, e);
+            throw OsErrors.ofCreate(path, e);
         }
     }
 
-    /** Tells a full disk from other failures: Java has no type for it. */
-    static IOException translated(Path path, IOException e) {
-        final String text = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-        if (text.contains("no space left") || text.contains("quota exceeded") || text.contains("not enough space")) {
-            return new NoSpaceException("no space left: file=" + path, e);
+    /**
+     * Returns the process's limit on open files.
+     *
+     * @return the soft limit, or {@link Long#MAX_VALUE} if there is none or it is unknown
+     */
+    public static long openFilesMax() {
+        final String limits = textOf(Path.of("/proc/self/limits"));
+        final Matcher limit = OPEN_FILES.matcher(limits == null ? "" : limits);
+        return limit.find() ? Long.parseLong(limit.group(1)) : Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isCopyOnWrite(Path directory) {
+        try {
+            return COPY_ON_WRITE.contains(Files.getFileStore(directory).type());
+        } catch (final IOException e) {
+            // There is no mount table, as in a chroot.
+            return false;
         }
-        return e;
     }
 
     @Override
@@ -72,9 +87,11 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public List<Path> list(Path directory) throws IOException {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
+        return OsErrors.open(directory, () -> {
+            try (Stream<Path> entries = Files.list(directory)) {
+                return entries.sorted().toList();
+            }
+        });
     }
 
     @Override
@@ -82,7 +99,7 @@ public final class SystemFileSystem implements FileSystem {
         try {
             Files.createDirectories(directory);
         } catch (final IOException e) {
-            throw translated(directory, e);
+            throw OsErrors.ofCreate(directory, e);
         }
     }
 
@@ -91,7 +108,7 @@ public final class SystemFileSystem implements FileSystem {
         try {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         } catch (final IOException e) {
-            throw translated(to, e);
+            throw OsErrors.ofRename(to, e);
         }
     }
 
@@ -103,7 +120,8 @@ public final class SystemFileSystem implements FileSystem {
     @Override
     public void syncDirectory(Path directory) throws IOException {
         // Unlike a FileChannel, this channel ignores interrupts. Its fsync runs on the calling thread.
-        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
+        try (AsynchronousFileChannel channel =
+                OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, StandardOpenOption.READ))) {
             channel.force(true);
         }
     }

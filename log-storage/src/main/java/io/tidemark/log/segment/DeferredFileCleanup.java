@@ -1,6 +1,7 @@
 package io.tidemark.log.segment;
 
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoDescriptorException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,7 +89,12 @@ public final class DeferredFileCleanup {
             if (next.getKey().startsWith(directory) && next.getValue().isFree()) {
                 all.remove();
                 count++;
-                next.getValue().action.run(false);
+                try {
+                    next.getValue().action.run(false);
+                } catch (final NoDescriptorException e) {
+                    entries.put(next.getKey(), next.getValue());
+                    throw e;
+                }
             }
         }
         return count;

@@ -14,6 +14,7 @@ public final class DiskReserve {
     private final FileSystem fileSystem;
     private final Path directory;
     private final long reserveBytes;
+    private final boolean isCopyOnWrite;
     private long grantable;
     private volatile boolean isLow;
 
@@ -22,6 +23,12 @@ public final class DiskReserve {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.reserveBytes = reserveBytes;
+        this.isCopyOnWrite = fileSystem.isCopyOnWrite(directory);
+    }
+
+    /** Whether a write can run out of space even in preallocated blocks. */
+    boolean isCopyOnWrite() {
+        return isCopyOnWrite;
     }
 
     /** Claims space, or throws if that would use the reserve. */

@@ -7,9 +7,11 @@ import io.tidemark.log.format.AppendTimeStamp;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +64,7 @@ public final class SegmentWriter {
     private final MappedFile mapping;
     private final UnsafeBuffer buffer;
     private final int capacity;
+    private final boolean isCopyOnWrite;
     private final Settings settings;
     private final IndexBuilder index;
     private volatile int allocated;
@@ -69,7 +72,7 @@ public final class SegmentWriter {
     /** Bytes stored into the mapping lately, less those written, within {@link #BALANCE_MAX}. The appender's. */
     private int balance;
     /** Whether most bytes were stored into the mapping lately, as the next ones will be. */
-    private volatile boolean isStoring = true;
+    private volatile boolean isStoring;
 
     private boolean stopped;
     private @Nullable ByteBuffer scratch;
@@ -84,6 +87,8 @@ public final class SegmentWriter {
     public SegmentWriter(Segment segment, Settings settings) throws IOException {
         this.segment = segment;
         this.settings = settings;
+        isCopyOnWrite = settings.reserve().isCopyOnWrite();
+        isStoring = !isCopyOnWrite;
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);
         // First, because it keeps the indexes from being dropped.
@@ -198,7 +203,7 @@ public final class SegmentWriter {
      * batch of a log that buffers, and those of others that are cheaper to write.
      */
     public boolean gathers(int length) {
-        return settings.isGathering() || (length >= WRITTEN_MIN && length <= WRITTEN_MAX);
+        return !isCopyOnWrite && (settings.isGathering() || (length >= WRITTEN_MIN && length <= WRITTEN_MAX));
     }
 
     /**
@@ -208,12 +213,13 @@ public final class SegmentWriter {
      * @return false when the memory does not hold what was stored: the disk failed under the mapping
      */
     public boolean store(
-            DirectBuffer batch,
-            int from,
-            int length,
-            long baseOffset,
-            int leaderEpoch,
-            @Nullable AppendTimeStamp stamp) {
+            DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
+            throws IOException {
+        if (isCopyOnWrite) {
+            gather(batch, from, Math.min(length, WRITTEN_MAX), baseOffset, leaderEpoch, stamp);
+            writeThrough(batch, from, length);
+            return true;
+        }
         final boolean isGathered = gathers(length);
         final int sum = balance + (isGathered ? -length : length);
         balance = Math.max(-BALANCE_MAX, Math.min(BALANCE_MAX, sum));
@@ -242,6 +248,32 @@ public final class SegmentWriter {
         final int tail = length - Long.BYTES;
         return target.getLong(at + BatchDescriptor.BASE_OFFSET, BIG_ENDIAN) == baseOffset
                 && target.getLong(at + tail) == batch.getLong(from + tail);
+    }
+
+    /**
+     * Writes a batch whose first chunk is in the scratch buffer. On a copy-on-write file system any write can run out
+     * of space, so it must use the channel and complete before the batch is indexed.
+     */
+    private void writeThrough(DirectBuffer batch, int from, int length) throws IOException {
+        final ByteBuffer chunk = Objects.requireNonNull(scratch);
+        final int at = segment.size();
+        try {
+            int done = 0;
+            while (done < length) {
+                final int bytes = Math.min(length - done, WRITTEN_MAX);
+                if (done > 0) {
+                    scratchFor(bytes).putBytes(0, batch, from + done, bytes);
+                }
+                file.write(chunk.clear().limit(bytes), (long) at + done);
+                done += bytes;
+            }
+        } catch (final NoSpaceException e) {
+            synchronized (this) {
+                // Preallocating again overwrites the partial batch with zeros.
+                allocated = at;
+            }
+            throw e;
+        }
     }
 
     private void gather(

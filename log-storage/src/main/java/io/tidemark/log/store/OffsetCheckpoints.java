@@ -4,6 +4,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.LogStartChange;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.OffsetCheckpoint;
 import io.tidemark.log.recovery.SealedOffsets;
@@ -40,6 +41,9 @@ public final class OffsetCheckpoints {
     private boolean arePointsWritten;
 
     private boolean areStartsWritten;
+    /** Whether a write failed that may already have renamed its file, which then has higher log starts. */
+    private boolean areStartsUncertain;
+
     private boolean isRunning;
     private long lastWriteNs;
     private long lastNamesNs;
@@ -190,6 +194,8 @@ public final class OffsetCheckpoints {
     synchronized void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException {
         if (logStart(partition) > endOffset) {
             writeLogStarts(Map.of(partition, startOffset));
+        } else if (areStartsUncertain) {
+            writeLogStarts(Map.of());
         }
     }
 
@@ -223,7 +229,14 @@ public final class OffsetCheckpoints {
         final Map<TopicPartition, Long> next = new HashMap<>(logStarts);
         next.putAll(changed);
         next.values().removeIf(start -> start == 0);
-        areStartsWritten = logStartFiles.write(next);
+        try {
+            areStartsWritten = logStartFiles.write(next);
+        } catch (final NoDescriptorException e) {
+            areStartsWritten = false;
+            areStartsUncertain = true;
+            throw e;
+        }
+        areStartsUncertain = false;
         logStarts.clear();
         logStarts.putAll(next);
     }
@@ -234,7 +247,7 @@ public final class OffsetCheckpoints {
         arePointsWritten &= !isNoted;
         isNoted |= highWatermarks.remove(partition) != null;
         isNoted |= logStarts.remove(partition) != null;
-        if (isNoted) {
+        if (isNoted || areStartsUncertain) {
             forgotten.add(partition);
         }
     }

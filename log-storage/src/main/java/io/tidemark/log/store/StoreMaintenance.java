@@ -2,8 +2,10 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.StoreContext;
+import io.tidemark.log.io.NoDescriptorException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,6 +66,12 @@ public final class StoreMaintenance {
             work += context.cleanup().run(directory);
             work += storeMetadata.offsets().writeRecoveryPoints(open);
             storeMetadata.checkpointClock();
+        } catch (final NoDescriptorException e) {
+            // Retried in a later cycle. Not logged, because initializing a logger opens files.
+        } catch (final StorageException e) {
+            if (!NoDescriptorException.explains(e)) {
+                throw e;
+            }
         } catch (final IOException e) {
             // Durability does not depend on this work, but the shutdown no longer counts as clean.
             storeMetadata.markUnclean();

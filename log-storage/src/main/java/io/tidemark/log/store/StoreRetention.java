@@ -5,6 +5,7 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionDecision;
@@ -107,7 +108,9 @@ public final class StoreRetention {
                 try {
                     work += log.delete(newStart(i, capped), truncations.getLong(i));
                 } catch (final IOException | RuntimeException e) {
-                    log.fail(e);
+                    if (!NoDescriptorException.explains(e)) {
+                        log.fail(e);
+                    }
                 }
             }
         }

@@ -1,0 +1,104 @@
+package io.tidemark.log.io;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * Recognizes a lack of space or descriptors. Java exposes no errno and the message is localized, so the file system is
+ * examined after the failure. Free space alone is no evidence: it shows neither quotas, inodes nor btrfs metadata, and
+ * may have been freed since. Other causes are ruled out instead. A failed fsync is never classified.
+ */
+final class OsErrors {
+    /** Another thread may free a descriptor between a failed open and the probe. */
+    private static final int OPEN_ATTEMPTS = 16;
+
+    private static final long NEARLY_FULL_BYTES = 1 << 20;
+
+    /** A call that needs a descriptor and has no effect if it fails. */
+    @FunctionalInterface
+    interface Opener<T> {
+        T open() throws IOException;
+    }
+
+    private OsErrors() {}
+
+    /** Runs the call, and throws {@link NoDescriptorException} if the root directory cannot be opened either. */
+    static <T> T open(Path path, Opener<T> opener) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return opener.open();
+            } catch (final FileSystemException e) {
+                if (!isUnspecific(e) || attempt == OPEN_ATTEMPTS) {
+                    throw e;
+                }
+                if (lacksDescriptors()) {
+                    throw new NoDescriptorException("out of file descriptors: file=" + path, e);
+                }
+            }
+        }
+    }
+
+    @SuppressWarnings("try") // Only the opening matters.
+    private static boolean lacksDescriptors() {
+        // Listing takes two descriptors, the most that any call needs.
+        try (DirectoryStream<Path> unused = Files.newDirectoryStream(Path.of("/"))) {
+            return false;
+        } catch (final IOException e) {
+            return isUnspecific(e);
+        }
+    }
+
+    /** Classifies a failed write. A read-only or shut down file system also refuses to open the file for writing. */
+    static IOException ofWrite(Path file, IOException e) {
+        if (e.getClass() != IOException.class || e.getCause() != null) {
+            return e;
+        }
+        try {
+            open(file, () -> FileChannel.open(file, StandardOpenOption.WRITE)).close();
+            return noSpace(file, e);
+        } catch (final IOException probe) {
+            return probe instanceof NoDescriptorException && Files.isWritable(file) ? noSpace(file, e) : e;
+        }
+    }
+
+    /** Classifies a failure to create an entry: with a valid, unused name in a writable directory, space is lacking. */
+    static IOException ofCreate(Path path, IOException e) {
+        if (!isUnspecific(e) || !Files.notExists(path)) {
+            return e;
+        }
+        Path parent = path.toAbsolutePath().getParent();
+        while (parent != null && Files.notExists(parent)) {
+            parent = parent.getParent();
+        }
+        return parent != null
+                        && Files.isDirectory(parent)
+                        && Files.isWritable(parent)
+                        && parent.toFile().getTotalSpace() > 0
+                ? noSpace(path, e)
+                : e;
+    }
+
+    /** Classifies a failed rename. Replacing a file needs space only on copy-on-write file systems. */
+    static IOException ofRename(Path target, IOException e) {
+        return isUnspecific(e)
+                        && Files.isRegularFile(target)
+                        && Files.isWritable(target)
+                        && target.toFile().getUsableSpace() < NEARLY_FULL_BYTES
+                ? noSpace(target, e)
+                : ofCreate(target, e);
+    }
+
+    /** Whether the JDK has no subclass for the errno. */
+    private static boolean isUnspecific(IOException e) {
+        return e.getClass() == FileSystemException.class;
+    }
+
+    private static NoSpaceException noSpace(Path path, IOException e) {
+        return new NoSpaceException("no space left: file=" + path + ", cause=" + e.getMessage(), e);
+    }
+}

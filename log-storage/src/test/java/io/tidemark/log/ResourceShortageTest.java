@@ -1,0 +1,201 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.store.StandaloneLogRunner;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A log stays usable through a lack of descriptors, and of space on a copy-on-write file system. */
+class ResourceShortageTest {
+    private static final LogConfig CONFIG =
+            LogConfig.builder().segmentBytes(256 << 10).batchBytesMax(200_000).build();
+
+    @TempDir(factory = MemoryDisk.class)
+    Path directory;
+
+    private long nowMs = 1;
+
+    private Log open(Path path, FileSystem files) {
+        return StandaloneLogRunner.openStandalone(
+                LogStore.open(path, LogStoreConfig.defaults(), files, () -> nowMs, () -> nowMs * 1_000_000),
+                CONFIG,
+                false);
+    }
+
+    private static byte[] value(long offset) {
+        final byte[] value = new byte[offset % 2 == 0 ? 150_000 : 10];
+        new SplittableRandom(offset).nextBytes(value);
+        return value;
+    }
+
+    private static void appendUpTo(Log log, long end) {
+        while (log.logEndOffset() < end) {
+            log.append(value(log.logEndOffset()));
+        }
+    }
+
+    private static void verify(Log log, long start, long end) {
+        assertFalse(log.isFailed());
+        assertEquals(start, log.logStartOffset());
+        assertEquals(end, log.logEndOffset());
+        for (long offset = start; offset < end; offset++) {
+            assertArrayEquals(value(offset), log.read(offset, 1).get(0).value());
+        }
+    }
+
+    private void work(Log log) {
+        appendUpTo(log, 6);
+        nowMs += 60_000;
+        log.maintain();
+        log.flush();
+        log.deleteRecordsBefore(4);
+        nowMs += 60_000;
+        log.maintain();
+    }
+
+    /** Fails the first call of a kind, then the second, and so on, each time in a new log. */
+    private void failEach(Call call, IOException failure, boolean isCopyOnWrite) throws IOException {
+        boolean wasReached = true;
+        for (int n = 1; wasReached; n++) {
+            final FaultyFileSystem files = new FaultyFileSystem();
+            final Path path = directory.resolve(call + "-" + n);
+            try (Log log = open(path, isCopyOnWrite ? copyOnWrite(files) : files)) {
+                files.failNth(call, n, failure);
+                try {
+                    work(log);
+                } catch (final DiskFullException e) {
+                    assertFalse(log.isFailed(), path.toString());
+                }
+                wasReached = !files.isFaultPending();
+                assertTrue(wasReached || n > 1);
+                files.heal();
+                work(log);
+                verify(log, 4, 6);
+                try (Stream<Path> all = Files.walk(path)) {
+                    assertEquals(
+                            1,
+                            all.filter(file -> file.getFileName().toString().matches("[0-9]+[.]log.*"))
+                                    .count(),
+                            path.toString());
+                }
+            }
+            try (Log log = open(path, files)) {
+                verify(log, 4, 6);
+            }
+        }
+    }
+
+    private static FileSystem copyOnWrite(FileSystem files) {
+        return (FileSystem) Proxy.newProxyInstance(
+                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("isCopyOnWrite") ? true : method.invoke(files, arguments);
+                    } catch (final InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+
+    @Test
+    void shouldResumeWhicheverCallLacksADescriptor() throws IOException {
+        for (final Call call : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
+            failEach(call, new NoDescriptorException("injected", new IOException()), false);
+        }
+    }
+
+    @Test
+    void shouldResumeWhicheverOverwriteLacksSpace() throws IOException {
+        failEach(Call.WRITE, new NoSpaceException("injected"), true);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void shouldResumeAfterTheHostUsedAllDescriptors() throws IOException, InterruptedException {
+        final List<String> limited = List.of("bash", "-c", "ulimit -n 256; exec \"$0\" \"$@\"");
+        try (ForkedJvm jvm = ForkedJvm.start(
+                limited,
+                directory,
+                Host.class,
+                List.of(directory.resolve("data").toString()))) {
+            assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
+        }
+    }
+
+    /** An application that leaks descriptors for a while. */
+    static final class Host {
+        private Host() {}
+
+        public static void main(String[] args) throws Exception {
+            loadClasses();
+            assertEquals(32, LogStoreConfig.defaults().writersMax());
+            try (Log log = Log.open(Path.of(args[0]), CONFIG)) {
+                appendUpTo(log, 4);
+                final List<FileInputStream> leaked = new ArrayList<>();
+                final DiskFullException rejected = assertThrows(DiskFullException.class, () -> {
+                    // Other threads may release descriptors that they held during a round.
+                    for (int end = 5; end < 40; end++) {
+                        leakAll(leaked);
+                        appendUpTo(log, end);
+                    }
+                });
+                log.retryAllocation();
+                for (final FileInputStream file : leaked) {
+                    file.close();
+                }
+                assertTrue(rejected.toString().contains("out of file descriptors"), rejected.toString());
+                assertTrue(log.retryAllocation());
+                appendUpTo(log, 40);
+                log.flush();
+                verify(log, 0, 40);
+            }
+            System.out.println("done");
+        }
+
+        private static void leakAll(List<FileInputStream> leaked) {
+            assertThrows(IOException.class, () -> {
+                while (true) {
+                    leaked.add(new FileInputStream("/dev/null"));
+                }
+            });
+        }
+
+        /** Loading a class from a directory, unlike from a jar, needs a descriptor. */
+        private static void loadClasses() throws Exception {
+            final Path root = Path.of(Log.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            try (Stream<Path> files = Files.walk(root)) {
+                for (final Path file : files.toList()) {
+                    final String name = root.relativize(file).toString();
+                    if (name.endsWith(".class") && !name.contains("-info")) {
+                        Class.forName(name.replace(".class", "").replace('/', '.'), false, Log.class.getClassLoader());
+                    }
+                }
+            }
+        }
+    }
+}
