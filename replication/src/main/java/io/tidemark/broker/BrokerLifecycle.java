@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.netty.util.concurrent.Future;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
@@ -66,7 +67,7 @@ final class BrokerLifecycle {
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
         checkStart();
-        BrokerAgents.Seams seams = SystemSeams.ofBroker();
+        BrokerAgents.Seams seams = SystemSeams.ofBroker(config);
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);

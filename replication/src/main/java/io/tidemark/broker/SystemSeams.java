@@ -4,10 +4,14 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.transport.ConnectionQuota;
+import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.RequestMemory;
 import java.security.SecureRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import org.agrona.concurrent.EpochClock;
@@ -19,6 +23,8 @@ import org.agrona.concurrent.SystemNanoClock;
 final class SystemSeams {
     private static final int LANES_MAX = 8;
     private static final int PROCESSORS_PER_LANE = 4;
+private static final long HEAP_BYTES_PER_CONNECTION = 64 * 1024;
+private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
 
     private SystemSeams() {}
 
@@ -43,16 +49,36 @@ final class SystemSeams {
         return Math.max(1, Math.min(LANES_MAX, Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_LANE));
     }
 
-    /** Returns the real clocks, network and file system, with the default limits. */
-    static BrokerAgents.Seams ofBroker() {
+    /** Returns the real clocks, network and file system. */
+    static BrokerAgents.Seams ofBroker(BrokerConfig config) {
         return new BrokerAgents.Seams(
                 nanoClock(),
                 epochClock(),
                 random(),
-                NettyTransport.factory(),
+                NettyTransport.factory(inboundLimits(config)),
                 LogStore::open,
                 LaneLimits.defaults(),
                 FetchConfig.defaults());
+    }
+
+    /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */
+    static int connectionsByProcess() {
+        long byHeap = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
+        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, FDLIMIT / 4));
+    }
+
+    static long requestMemoryByHeap() {
+        return Math.min(REQUEST_MEMORY_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8);
+    }
+
+    private static InboundLimits inboundLimits(BrokerConfig config) {
+        return new InboundLimits(
+                new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
+                new RequestMemory(config.requestMemoryBytes()),
+                new RequestMemory(config.requestMemoryBytes() / 4),
+                new InboundLimits.Timeouts(config.handshakeTimeout().toNanos(), config.transferTimeout().toNanos(),
+                        TimeUnit.NANOSECONDS.convert(config.connectionIdleMax())),
+                new ConnectionWarnings(config.brokerId(), nanoClock()));
     }
 
     /** Creates an unstarted daemon thread, so that an unclosed broker does not keep the JVM alive. */

@@ -40,6 +40,16 @@ public interface Connection {
      */
     void send(DirectBuffer header, int index, int length, LogSlice[] payloads, int count);
 
+    /**
+     * Completes the handshake of an accepted connection, which until then is limited to small frames and a short time.
+     * Call this at most once. Brokers are exempt from the connection limits and the idle timeout.
+     *
+     * @return false if there are too many client connections; the caller must then close this one
+     */
+    default boolean admit(boolean isBroker) {
+        return true;
+    }
+
     /** Writes the buffered frames to the socket. */
     void flush();
 

@@ -21,6 +21,11 @@ public interface ConnectionHandler {
     /** Called when {@link Connection#isWritable()} changes. */
     void onWritable(Connection connection);
 
+    /** Returns whether the peer is waiting for a reply, in which case the idle timeout does not apply. */
+    default boolean hasPendingRequests() {
+        return false;
+    }
+
     /**
      * Called last and exactly once, when the connection closes or fails to open.
      *

@@ -19,12 +19,12 @@ final class FrameAssembler {
     /** A gather buffer of at most this size is kept for the next frame; a larger one is left to the collector. */
     private static final int GATHER_KEPT_MAX = 1 << 20;
 
-    private static final int GATHER_MIN = 16 * 1024;
+    private static final int GATHER_MIN = 4 * 1024;
 
-    private final int frameLengthMax;
     private final FrameSink sink;
     private final Frame frame = new Frame();
     private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
+private int frameLengthMax;
     private int gathered;
 
     FrameAssembler(int frameLengthMax, FrameSink sink) {
@@ -73,6 +73,34 @@ final class FrameAssembler {
     /** Returns whether partial or undelivered frames are buffered. */
     boolean hasGathered() {
         return gathered > 0;
+    }
+
+    void frameLengthMax(int value) {
+        frameLengthMax = value;
+    }
+
+    int gatheredBytes() {
+        return gathered;
+    }
+
+    int capacity() {
+        return gather.capacity();
+    }
+
+    /** Returns the full size of the first buffered frame if it is incomplete and its length is valid, otherwise 0. */
+    int partialFrameBytes() {
+        if (gathered < Integer.BYTES) {
+            return 0;
+        }
+        final int frameLength = gather.getInt(0, BYTE_ORDER);
+        return frameLength > gathered - Integer.BYTES && frameLength <= frameLengthMax ? Integer.BYTES + frameLength : 0;
+    }
+
+    /** Frees the unused space of a buffer that is less than half full. */
+    void trim() {
+        if (gather.capacity() > 2 * gathered) {
+            resize(gathered);
+        }
     }
 
     /** Returns a copy of the buffered bytes and clears the buffer. */
@@ -140,9 +168,15 @@ final class FrameAssembler {
             return;
         }
         // Grow with the bytes received, not with the length that the peer declares.
-        final byte[] grown = new byte[Math.max(GATHER_MIN, Math.max(needed, 2 * gather.capacity()))];
-        gather.getBytes(0, grown, 0, gathered);
-        gather.wrap(grown);
+        final int doubled = Math.max(GATHER_MIN, Math.max(needed, 2 * gather.capacity()));
+        final int frameBytes = partialFrameBytes();
+        resize(frameBytes >= needed ? Math.min(doubled, Math.max(frameBytes, GATHER_KEPT_MAX)) : doubled);
+    }
+
+    private void resize(int capacity) {
+        final byte[] resized = new byte[capacity];
+        gather.getBytes(0, resized, 0, gathered);
+        gather.wrap(resized);
     }
 
     private void shrink() {

@@ -36,9 +36,10 @@ final class NettyConnection implements Connection, FrameSink {
     private final long id;
     private final Channel channel;
     private final SendBuffer sendBuffer;
-    private final FrameAssembler assembler;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
+private FrameAssembler assembler;
+private @Nullable InboundGuard guard;
     private String remoteAddress;
     private @Nullable ConnectionHandler handler;
     private State state = State.CONNECTING;
@@ -71,6 +72,49 @@ final class NettyConnection implements Connection, FrameSink {
             throw new IllegalStateException("connection has no handler: connection=" + id);
         }
         return known;
+    }
+
+    /** Puts an accepted connection under the broker's limits. */
+    void guard(InboundGuard value) {
+        guard = value;
+        receive.limitReadsBy(value);
+        assembler.frameLengthMax(MemoryAccount.SMALL_FRAME_BYTES);
+    }
+
+    @Override
+    public boolean admit(boolean isBroker) {
+        if (guard != null && !guard.admit(isBroker, () -> transport.execute(this::updateMemory))) {
+            return false;
+        }
+        assembler.frameLengthMax(transport.frameLengthMax());
+        return true;
+    }
+
+    /** Charges the buffered bytes to the memory budget, and pauses or resumes reading accordingly. */
+    void updateMemory() {
+        if (guard != null) {
+            guard.updateMemory(assembler);
+            updateAutoRead();
+        }
+    }
+
+    private void updateAutoRead() {
+        final boolean on = reading && !isLeaving && (guard == null || !guard.isWaitingForMemory());
+        if (on != channel.config().isAutoRead()) {
+            channel.config().setAutoRead(on);
+        }
+    }
+
+    SendBuffer sendBuffer() {
+        return sendBuffer;
+    }
+
+    boolean isReceivingFrame() {
+        return reading && assembler.hasGathered();
+    }
+
+    boolean isWaitingForHandler() {
+        return !reading || handler().hasPendingRequests();
     }
 
     /** Returns the handler to add to this channel's pipeline. */
@@ -167,7 +211,7 @@ final class NettyConnection implements Connection, FrameSink {
             return;
         }
         reading = on;
-        channel.config().setAutoRead(on);
+updateAutoRead();
         if (on && assembler.hasGathered() && !resumeDeferred) {
             // Defer, to avoid re-entering the caller.
             resumeDeferred = true;
@@ -182,6 +226,7 @@ final class NettyConnection implements Connection, FrameSink {
         }
         try {
             assembler.resume();
+updateMemory();
             if (state == State.OPEN) {
                 handler().onReadComplete(this);
             }
@@ -224,10 +269,11 @@ final class NettyConnection implements Connection, FrameSink {
             if (state == State.OPEN) {
                 handler().onFrame(this, first);
                 assembler.onBytes(rest, 0, rest.capacity());
+updateMemory();
             }
             if (state == State.OPEN) {
                 handler().onReadComplete(this);
-                channel.config().setAutoRead(reading);
+                updateAutoRead();
             }
         } catch (WireFormatException e) {
             closeFor(e);
@@ -262,6 +308,9 @@ final class NettyConnection implements Connection, FrameSink {
 
     @Override
     public void onFrame(Frame frame) {
+if (guard != null) {
+guard.onFrame();
+}
         handler().onFrame(this, frame);
     }
 
@@ -270,6 +319,12 @@ final class NettyConnection implements Connection, FrameSink {
             return;
         }
         state = State.CLOSED;
+        // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
+        assembler = new FrameAssembler(transport.frameLengthMax(), this);
+        if (guard != null) {
+            guard.onClosed(cause);
+            guard = null;
+        }
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
             sendBuffer.release();
@@ -310,9 +365,13 @@ final class NettyConnection implements Connection, FrameSink {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             final ByteBuf bytes = (ByteBuf) message;
+if (guard != null) {
+guard.onBytes();
+}
             try {
                 if (state == State.OPEN) {
                     assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
+updateMemory();
                 }
             } finally {
                 bytes.release();

@@ -1,14 +1,14 @@
 package io.tidemark.transport;
 
-import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.DefaultChannelPromise;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ManualIoEventLoop;
@@ -22,11 +22,13 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
 import io.tidemark.wire.FrameDescriptor;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.nio.channels.UnresolvedAddressException;
+import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -41,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP transport that runs Netty's event loop on the owner's thread, inside {@link #poll()} and {@link #park(long)}.
- * Uses native epoll if available, otherwise NIO. Starts no thread and holds no memory after {@link #close()}.
+ * Uses native epoll if available, otherwise NIO. Starts threads only to resolve names, and holds no memory after
+ * {@link #close()}.
  *
  * <p>Netty's own wake-up is lost if no thread is waiting. A wake-up therefore queues a task and also sets a flag that
  * only {@link #park(long)} clears, because {@link #poll()} may consume the task.
@@ -57,6 +60,8 @@ public final class NettyTransport implements Transport {
     private final ChunkPool chunks = new ChunkPool(allocator);
     private final ReceiveBuffer receiveBuffer = new ReceiveBuffer(allocator);
     private final ManualIoEventLoop loop;
+    private final HostResolver resolver;
+    private final @Nullable InboundGuards guards;
     private final AtomicBoolean wakeRequested = new AtomicBoolean();
     private final List<Channel> listeners = new ArrayList<>();
     private final Set<NettyConnection> connections = new HashSet<>();
@@ -66,12 +71,18 @@ public final class NettyTransport implements Transport {
     private boolean closed;
     private @Nullable Throwable failure;
 
-    /** Opens a transport for the calling thread. */
+    /** Opens a transport for the calling thread, without limits on accepted connections. */
     public NettyTransport(String name, int frameLengthMax) {
+        this(name, frameLengthMax, null, InetAddress::getByName);
+    }
+
+    NettyTransport(String name, int frameLengthMax, @Nullable InboundLimits limits, HostResolver.Lookup lookup) {
         this.name = name;
         this.frameLengthMax = frameLengthMax;
         final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(Thread.currentThread(), handlers);
+this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
+this.guards = limits == null ? null : new InboundGuards(limits, loop);
     }
 
     /**
@@ -88,6 +99,11 @@ public final class NettyTransport implements Transport {
 
     public static TransportFactory factory(int frameLengthMax) {
         return name -> new NettyTransport(name, frameLengthMax);
+    }
+
+    /** Returns a factory whose transports share these limits. Their handlers must call {@link Connection#admit}. */
+    public static TransportFactory factory(InboundLimits limits) {
+        return name -> new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName);
     }
 
     @Override
@@ -110,11 +126,18 @@ public final class NettyTransport implements Transport {
     public void wakeUp() {
         // The read-modify-write is a full fence: what the caller published before is visible to an owner that clears
         // the flag later, so a wake-up that finds the flag set may be left out.
-        if (!wakeRequested.getAndSet(true) && !loop.isShuttingDown()) {
+        if (!wakeRequested.getAndSet(true)) {
+            execute(NettyTransport::awake);
+        }
+    }
+
+    /** Runs a task on the owner's thread, unless the transport is closed. Thread-safe. */
+    void execute(Runnable task) {
+        if (!loop.isShuttingDown()) {
             try {
-                loop.execute(NettyTransport::awake);
+                loop.execute(task);
             } catch (RejectedExecutionException e) {
-                // The owner may have closed the transport since the check, and then needs no wake-up.
+                // The owner may have closed the transport since the check.
                 if (!loop.isShuttingDown()) {
                     throw e;
                 }
@@ -177,12 +200,14 @@ public final class NettyTransport implements Transport {
                 .channelFactory(() -> epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
+.childOption(ChannelOption.SO_KEEPALIVE, true)
+.handler(guards == null ? new ChannelInboundHandlerAdapter() : guards.acceptBackoff())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         final NettyConnection connection =
                                 register(channel, configure(channel), text(channel.remoteAddress(), "unknown"));
-                        connection.handler(acceptor.apply(connection));
+                        accept(connection, acceptor);
                         channel.pipeline().addLast(connection.events());
                     }
                 })
@@ -199,6 +224,17 @@ public final class NettyTransport implements Transport {
         return (InetSocketAddress) bound.channel().localAddress();
     }
 
+    private void accept(NettyConnection connection, Function<Connection, ConnectionHandler> acceptor) {
+        if (guards != null) {
+            connection.guard(guards.add(connection));
+        }
+        connection.handler(acceptor.apply(connection));
+    }
+
+    @Nullable InboundGuards guards() {
+        return guards;
+    }
+
     private static String bindFailure(String address, Throwable cause) {
         final String text = String.valueOf(cause.getMessage());
         final String advice = text.contains("in use")
@@ -210,35 +246,59 @@ public final class NettyTransport implements Transport {
     @Override
     public Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler) {
         checkOpen();
-        final Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
         final String peer = host + ":" + port;
+        final Channel channel;
+        try {
+            channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
+        } catch (ChannelException e) {
+            // Typically out of file descriptors. The caller retries, as after any failed attempt.
+            final Connection failed = new FailedConnection(nextConnectionId++, peer);
+            defer(() -> handler.onClosed(failed, connectFailure(peer, e)));
+            return failed;
+        }
         final NettyConnection connection = register(channel, configure(channel), peer);
         connection.handler(handler);
-        final InetSocketAddress address = new InetSocketAddress(host, port);
-        final long timeoutMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNs));
-        channel.config().setConnectTimeoutMillis((int) Math.min(Integer.MAX_VALUE, timeoutMs));
-        final ChannelFuture unused = new Bootstrap()
-                .group(loop)
-                // Resolvers are shared by the whole process and start a thread when a loop ends.
-                .disableResolver()
-                .channelFactory(() -> channel)
-                .handler(connection.events())
-                .connect(address)
-                .addListener(done -> {
-                    final Throwable cause = done.cause();
-                    if (cause != null) {
-                        connection.closeFor(connectFailure(peer, timeoutMs, cause));
-                    }
-                });
+        channel.pipeline().addLast(connection.events());
+        final ChannelFuture unused = loop.register(channel);
+        resolveAndConnect(channel, host, port, timeoutNs).addListener(done -> {
+            if (!done.isSuccess()) {
+                connection.closeFor(connectFailure(peer, done.cause()));
+            }
+        });
         return connection;
     }
 
-    private static Throwable connectFailure(String peer, long timeoutMs, Throwable cause) {
-        if (cause instanceof ConnectTimeoutException) {
-            return new TransportException("cannot connect: address=" + peer + ", timeoutMs=" + timeoutMs, cause);
+    private ChannelFuture resolveAndConnect(Channel channel, String host, int port, long timeoutNs) {
+        final ChannelPromise connected = channel.newPromise();
+        final Promise<InetAddress> resolved = loop.newPromise();
+        final long timeoutMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNs));
+        // One timeout covers both steps, in place of Netty's.
+        channel.config().setConnectTimeoutMillis(0);
+        final Future<?> timeout = loop.schedule(
+                () -> connected.tryFailure(new TransportException("cannot connect: address=" + host + ":" + port
+                        + ", timeoutMs=" + timeoutMs + (resolved.isDone() ? "" : ", cause=name lookup timed out"), null)),
+                timeoutMs, TimeUnit.MILLISECONDS);
+        connected.addListener(done -> {
+            timeout.cancel(false);
+            resolved.cancel(false);
+        });
+        resolved.addListener(done -> {
+            if (done.isSuccess()) {
+                final ChannelFuture unused = channel.connect(new InetSocketAddress(resolved.getNow(), port), connected);
+            } else {
+                connected.tryFailure(done.cause());
+            }
+        });
+        resolver.resolve(host, resolved);
+        return connected;
+    }
+
+    private static Throwable connectFailure(String peer, Throwable cause) {
+        if (cause instanceof TransportException) {
+            return cause;
         }
         final String text =
-                cause instanceof UnresolvedAddressException ? "unknown host" : String.valueOf(cause.getMessage());
+                cause instanceof UnknownHostException ? "unknown host" : String.valueOf(cause.getMessage());
         // Match only definite refusals, because they count as evidence that the process has exited.
         if (cause instanceof ConnectException && (text.contains("refused") || text.contains("error(-111)"))) {
             return new ConnectionRefusedException("connection refused: address=" + peer, cause);
@@ -279,7 +339,7 @@ public final class NettyTransport implements Transport {
         handover.receive().readInto(receiveBuffer);
         channel.config().setAllocator(allocator);
         final NettyConnection connection = register(channel, handover.receive(), handover.peer());
-        connection.handler(handover.acceptor().apply(connection));
+        accept(connection, handover.acceptor());
         final ChannelPromise registered = new DefaultChannelPromise(channel, loop);
         registered.addListener(done -> {
             if (done.isSuccess()) {

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a channel read into its transport's buffer. Netty requests the allocator's handle only once, so a channel that
@@ -14,11 +15,16 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int READS_MAX = 4;
 
     private ReceiveBuffer buffer;
+private @Nullable InboundGuard guard;
 
     ReceiveAllocator(ReceiveBuffer buffer) {
         super(READS_MAX);
         this.buffer = buffer;
     }
+
+    void limitReadsBy(InboundGuard value) {
+guard = value;
+}
 
     /** Switches to the buffer of the transport that adopted the channel. */
     void readInto(ReceiveBuffer next) {
@@ -34,7 +40,7 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
     private final class SharedHandle extends MaxMessageHandle {
         @Override
         public ByteBuf allocate(ByteBufAllocator allocator) {
-            return buffer.lend();
+            return buffer.lend(guard == null ? ReceiveBuffer.CAPACITY : guard.readBytesMax());
         }
 
         @Override

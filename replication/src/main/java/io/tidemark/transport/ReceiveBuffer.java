@@ -29,12 +29,13 @@ final class ReceiveBuffer {
         bytes.release();
     }
 
-    /** Returns the cleared buffer, which must be released before the next read. */
-    ByteBuf lend() {
+    /** Returns the empty buffer with room for at most this many bytes. It must be released before the next read. */
+    ByteBuf lend(int bytesMax) {
         if (bytes.refCnt() != 1) {
             throw new IllegalStateException(
                     "a read began before the bytes of the last one were handled: references=" + bytes.refCnt());
         }
-        return bytes.clear().retain();
+        final int start = Math.max(0, CAPACITY - bytesMax);
+return bytes.setIndex(start, start).retain();
     }
 }

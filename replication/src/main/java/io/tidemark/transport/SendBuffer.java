@@ -29,6 +29,8 @@ final class SendBuffer {
     private final ArrayDeque<LogSlice> idleSlices = new ArrayDeque<>();
     private @Nullable ByteBuf current;
     private boolean dirty;
+private int slicesInFlight;
+private long completedWrites;
 
     SendBuffer(Channel channel, ChunkPool pool) {
         this.channel = channel;
@@ -70,7 +72,10 @@ final class SendBuffer {
         final LogSlice mine = idle != null ? idle : new LogSlice();
         slice.transferTo(mine);
         final ChannelPromise written = channel.newPromise();
+slicesInFlight++;
         written.addListener(done -> {
+slicesInFlight--;
+completedWrites++;
             mine.close();
             idleSlices.addFirst(mine);
         });
@@ -88,11 +93,22 @@ final class SendBuffer {
         reclaim();
     }
 
+    /** Returns the number of chunks and slices written so far. */
+    long completedWrites() {
+        reclaim();
+        return completedWrites;
+    }
+
+    boolean hasWritesInFlight() {
+        return slicesInFlight > 0 || !handedOver.isEmpty();
+    }
+
     /** Recycles the chunks that have been written. */
     void reclaim() {
         ByteBuf first = handedOver.peekFirst();
         while (first != null && first.refCnt() == 1) {
             handedOver.pollFirst();
+completedWrites++;
             pool.recycle(first);
             first = handedOver.peekFirst();
         }

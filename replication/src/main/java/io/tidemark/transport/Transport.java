@@ -35,7 +35,7 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Starts connecting, which ends in {@link ConnectionHandler#onOpen} or {@link ConnectionHandler#onClosed}. A host
-     * name is resolved once, on this thread.
+     * name is resolved on another thread, within the timeout.
      *
      * @param timeoutNs the connect timeout, which must be positive
      * @return the connection, which can be closed but cannot send until it is open

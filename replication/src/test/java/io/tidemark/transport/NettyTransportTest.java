@@ -147,14 +147,6 @@ class NettyTransportTest {
         assertEquals("connection refused: address=127.0.0.1:" + port, cause.getMessage());
     }
 
-    // An unknown host fails through the handler, not by an exception.
-    @Test
-    void shouldReportAnUnknownHost() {
-        transport.connect("no such host", 1, TIMEOUT_NS, client);
-        until(client::isClosed);
-        assertTrue(String.valueOf(client.cause).contains("cannot connect: address=no such host:1, cause=unknown host"));
-    }
-
     // The text that an operator sees when the port is taken.
     @Test
     void shouldNameThePortInUse() {

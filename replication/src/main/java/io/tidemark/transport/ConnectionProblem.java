@@ -1,0 +1,31 @@
+package io.tidemark.transport;
+
+
+/** Why a listener closed or rejected a connection. */
+public enum ConnectionProblem {
+    ACCEPT_FAILED("cannot accept connections; check the limit on open files"),
+    TOO_MANY_CLIENTS("rejected a client connection; close clients, or raise max.connections or max.connections.per.ip"),
+    TOO_MANY_HANDSHAKES("closed the oldest connection without a handshake to make room for a new one"),
+    HANDSHAKE_TIMEOUT("closed a connection without a handshake after socket.connection.setup.timeout.ms"),
+    WRONG_PROTOCOL("closed a connection that does not use the Tidemark protocol"),
+    MALFORMED_REQUEST("closed a connection after a malformed request"),
+    REQUEST_TIMEOUT("closed a connection that did not finish sending a request"),
+    MEMORY_TIMEOUT("closed a connection that waited too long for memory; consider raising queued.max.request.bytes"),
+    REPLY_TIMEOUT("closed a connection that did not read a reply within socket.transfer.timeout.ms");
+
+    /** Receives problems on the threads of all transports. */
+    @FunctionalInterface
+    public interface Listener {
+        void onProblem(ConnectionProblem problem, String details);
+    }
+
+    private final String text;
+
+    ConnectionProblem(String text) {
+        this.text = text;
+    }
+
+    public String text() {
+        return text;
+    }
+}

@@ -1,0 +1,77 @@
+package io.tidemark.transport;
+
+import io.netty.util.NetUtil;
+import io.netty.util.concurrent.Promise;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+
+/**
+ * Resolves host names without blocking the transport's thread, which owns this object. Each name has at most one lookup
+ * in flight, on a thread of its own, so a slow name delays no other. Caching is left to the JVM.
+ */
+final class HostResolver {
+    /** A blocking name lookup. */
+    @FunctionalInterface
+    interface Lookup {
+        InetAddress byName(String host) throws UnknownHostException;
+    }
+
+    private final String threadName;
+    private final Lookup lookup;
+    private final Executor owner;
+    private final Map<String, List<Promise<InetAddress>>> inFlight = new HashMap<>();
+
+    HostResolver(String threadName, Lookup lookup, Executor owner) {
+        this.threadName = threadName;
+        this.lookup = lookup;
+        this.owner = owner;
+    }
+
+    /** Completes the promise on the owner's thread, unless it is cancelled first. */
+    void resolve(String host, Promise<InetAddress> result) {
+        final InetAddress literal = host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
+        if (literal != null) {
+            owner.execute(() -> result.trySuccess(literal));
+            return;
+        }
+        final List<Promise<InetAddress>> waiting = inFlight.computeIfAbsent(host, key -> new ArrayList<>());
+        if (waiting.isEmpty()) {
+            start(host);
+        }
+        waiting.removeIf(Promise::isDone);
+        waiting.add(result);
+    }
+
+    private void start(String host) {
+        final Thread thread = NettyTransport.newThread(threadName, () -> lookUp(host));
+        thread.setDaemon(true);
+        try {
+            thread.start();
+        } catch (OutOfMemoryError threadLimit) {
+            fail(host, threadLimit);
+        }
+    }
+
+    private void lookUp(String host) {
+        try {
+            final InetAddress address = lookup.byName(host);
+            owner.execute(() -> takeWaiting(host).forEach(result -> result.trySuccess(address)));
+        } catch (UnknownHostException | RuntimeException | Error e) {
+            fail(host, e);
+        }
+    }
+
+    private void fail(String host, Throwable cause) {
+        owner.execute(() -> takeWaiting(host).forEach(result -> result.tryFailure(cause)));
+    }
+
+    private List<Promise<InetAddress>> takeWaiting(String host) {
+        final List<Promise<InetAddress>> waiting = inFlight.remove(host);
+        return waiting == null ? List.of() : waiting;
+    }
+}
