@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes logs in crash-safe steps: close without flushing, durably rename the directory, then delete its files in a
- * later maintenance cycle or run, once no lease remains. Failed deletions are retried. Thread-safe.
+ * later maintenance cycle or run, once no lease remains or the wait for that has timed out. Failed
+ * deletions are retried. Thread-safe.
  */
 public final class LogRemoval {
     /** Ending of directories that are to be deleted. */
@@ -36,6 +37,9 @@ public final class LogRemoval {
     /** Time between two attempts to delete a directory. */
     public static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
 
+    /** After this wait, files are unlinked despite leases. A leased file stays readable, and only it keeps its space. */
+    private static final long LEASE_WAIT_NS = TimeUnit.SECONDS.toNanos(30);
+
     private final LogDirectories directories;
     private final StoreMetadata storeMetadata;
     private final DeferredFileCleanup cleanup;
@@ -45,16 +49,18 @@ public final class LogRemoval {
     /** A directory that waits for its last lease, or for the next attempt. */
     private static final class Waiting {
         private final List<MappedFile> mappings;
+private final long leaseDeadlineNs;
         private long notBeforeNs;
 
         private Waiting(List<MappedFile> mappings, long notBeforeNs) {
             this.mappings = mappings;
+this.leaseDeadlineNs = notBeforeNs + LEASE_WAIT_NS;
             this.notBeforeNs = notBeforeNs;
         }
 
-        private boolean isFree() {
+        private boolean isDue(long nowNs) {
             mappings.removeIf(MappedFile::isUnmapped);
-            return mappings.isEmpty();
+            return nowNs - notBeforeNs >= 0 && (mappings.isEmpty() || nowNs - leaseDeadlineNs >= 0);
         }
     }
 
@@ -176,7 +182,7 @@ public final class LogRemoval {
         for (final Iterator<Map.Entry<Path, Waiting>> all = pending.entrySet().iterator();
                 all.hasNext() && tried < DIRECTORIES_PER_CYCLE_MAX; ) {
             final Map.Entry<Path, Waiting> next = all.next();
-            if (next.getValue().notBeforeNs - nowNs > 0 || !next.getValue().isFree()) {
+            if (!next.getValue().isDue(nowNs)) {
                 continue;
             }
             if (tried++ == 0) {
