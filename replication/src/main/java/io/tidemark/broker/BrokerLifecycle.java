@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.netty.util.concurrent.Future;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;

@@ -64,7 +64,7 @@ private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
     /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */
     static int connectionsByProcess() {
         long byHeap = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
-        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, FDLIMIT / 4));
+        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, Long.MAX_VALUE / 4));
     }
 
     static long requestMemoryByHeap() {

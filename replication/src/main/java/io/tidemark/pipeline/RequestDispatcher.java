@@ -133,6 +133,9 @@ final class RequestDispatcher {
         } else if (role == Role.FOLLOWER && lane.fenceCause() != null) {
             code = ErrorCode.INTERNAL;
             message = code.text();
+        } else if (!source.connection().admit(role != Role.CLIENT)) {
+            code = ErrorCode.BACK_PRESSURE;
+            message = "too many client connections; close clients, or raise max.connections or max.connections.per.ip";
         }
         Replica known = self;
         writer.helloReply()
