@@ -100,6 +100,22 @@ class LogDeletionTest {
         }
     }
 
+    @Test
+    void shouldUnlinkADeletedLogWhoseReaderIsStuck() throws IOException {
+        try (LogStore store = open(disk, new FaultyFileSystem());
+                LogSlice slice = new LogSlice()) {
+            final Log log = store.openLog(ORDERS, OLD, SMALL);
+            fill(log, 30);
+            assertTrue(log.read(3, 100, Long.MAX_VALUE, slice));
+            final long before = slice.buffer().getLong(slice.index());
+            assertTrue(store.delete(ORDERS, OLD));
+            time.pass(Duration.ofSeconds(30));
+            store.maintain();
+            assertEquals(List.of(), directories(disk));
+            assertEquals(before, slice.buffer().getLong(slice.index()));
+        }
+    }
+
     // ST-12: deleting a log, open or not, succeeds even if some or all of its files were deleted externally.
     @Test
     void shouldDeleteALogWhoseFilesHaveVanished() throws IOException {

@@ -170,33 +170,33 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
     /** Returns the limit on client connections, excluding brokers and embedded clients. */
     public int connectionsMax() {
-return BrokerSetting.CONNECTIONS_MAX.get(values.byName);
-}
+        return BrokerSetting.CONNECTIONS_MAX.get(values.byName);
+    }
 
     /** Returns the limit on client connections from one IP address. */
     public int connectionsPerIpMax() {
-return BrokerSetting.CONNECTIONS_PER_IP_MAX.get(values.byName);
-}
+        return BrokerSetting.CONNECTIONS_PER_IP_MAX.get(values.byName);
+    }
 
     /** Returns how long a client connection without traffic or pending requests stays open. */
     public Duration connectionIdleMax() {
-return BrokerSetting.CONNECTION_IDLE_MAX.get(values.byName);
-}
+        return BrokerSetting.CONNECTION_IDLE_MAX.get(values.byName);
+    }
 
     /** Returns the time limit for the handshake of an accepted connection. */
     public Duration handshakeTimeout() {
-return BrokerSetting.HANDSHAKE_TIMEOUT.get(values.byName);
-}
+        return BrokerSetting.HANDSHAKE_TIMEOUT.get(values.byName);
+    }
 
     /** Returns how long a peer may take to send one request or to read one reply. */
     public Duration transferTimeout() {
-return BrokerSetting.TRANSFER_TIMEOUT.get(values.byName);
-}
+        return BrokerSetting.TRANSFER_TIMEOUT.get(values.byName);
+    }
 
     /** Returns the heap budget for partly received client requests. */
     public long requestMemoryBytes() {
-return BrokerSetting.REQUEST_MEMORY_BYTES.get(values.byName);
-}
+        return BrokerSetting.REQUEST_MEMORY_BYTES.get(values.byName);
+    }
 
     /** Returns the session timeout after which an unresponsive broker's partitions fail over. */
     public Duration sessionTtl() {
@@ -410,49 +410,49 @@ return BrokerSetting.REQUEST_MEMORY_BYTES.get(values.byName);
          * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default a
          * quarter of the limit on open files, and at most one per 64 KiB of heap. Key: {@code max.connections}.
          */
-public Builder connectionsMax(int value) {
-return set(BrokerSetting.CONNECTIONS_MAX, value);
-}
+        public Builder connectionsMax(int value) {
+            return set(BrokerSetting.CONNECTIONS_MAX, value);
+        }
 
         /**
          * Sets the limit on client connections from one IP address. 1 or more; no limit by default. Key: {@code
          * max.connections.per.ip}.
          */
-public Builder connectionsPerIpMax(int value) {
-return set(BrokerSetting.CONNECTIONS_PER_IP_MAX, value);
-}
+        public Builder connectionsPerIpMax(int value) {
+            return set(BrokerSetting.CONNECTIONS_PER_IP_MAX, value);
+        }
 
         /**
          * Sets how long a client connection without traffic or pending requests stays open. 1 s or more; default 10
          * min. Key: {@code connections.max.idle.ms}.
          */
-public Builder connectionIdleMax(Duration value) {
-return set(BrokerSetting.CONNECTION_IDLE_MAX, value);
-}
+        public Builder connectionIdleMax(Duration value) {
+            return set(BrokerSetting.CONNECTION_IDLE_MAX, value);
+        }
 
         /**
          * Sets the time limit for the handshake of an accepted connection. 1 s to 1 h; default 10 s. Key: {@code
          * socket.connection.setup.timeout.ms}.
          */
-public Builder handshakeTimeout(Duration value) {
-return set(BrokerSetting.HANDSHAKE_TIMEOUT, value);
-}
+        public Builder handshakeTimeout(Duration value) {
+            return set(BrokerSetting.HANDSHAKE_TIMEOUT, value);
+        }
 
         /**
          * Sets how long a peer may take to send one request or to read one reply. 1 s to 1 h; default 30 s. Key:
          * {@code socket.transfer.timeout.ms}.
          */
-public Builder transferTimeout(Duration value) {
-return set(BrokerSetting.TRANSFER_TIMEOUT, value);
-}
+        public Builder transferTimeout(Duration value) {
+            return set(BrokerSetting.TRANSFER_TIMEOUT, value);
+        }
 
         /**
          * Sets the heap budget for partly received client requests. 1 MiB or more; by default an eighth of the heap,
          * and at most 512 MiB. Key: {@code queued.max.request.bytes}.
          */
-public Builder requestMemoryBytes(long value) {
-return set(BrokerSetting.REQUEST_MEMORY_BYTES, value);
-}
+        public Builder requestMemoryBytes(long value) {
+            return set(BrokerSetting.REQUEST_MEMORY_BYTES, value);
+        }
 
         /**
          * Sets the session timeout after which an unresponsive broker's partitions fail over. 200 ms to 10 min; default

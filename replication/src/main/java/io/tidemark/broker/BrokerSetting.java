@@ -54,12 +54,18 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
-    static final BrokerSetting<Integer> CONNECTIONS_MAX = integer("connectionsMax", "max.connections", SystemSeams.connectionsByProcess(), 1, Integer.MAX_VALUE);
-    static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX = integer("connectionsPerIpMax", "max.connections.per.ip", Integer.MAX_VALUE, 1, Integer.MAX_VALUE);
-    static final BrokerSetting<Duration> CONNECTION_IDLE_MAX = timeLimit("connectionIdleMax", "connections.max.idle.ms", ofMinutes(10), ofSeconds(1));
-    static final BrokerSetting<Duration> HANDSHAKE_TIMEOUT = duration("handshakeTimeout", "socket.connection.setup.timeout.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
-    static final BrokerSetting<Duration> TRANSFER_TIMEOUT = duration("transferTimeout", "socket.transfer.timeout.ms", ofSeconds(30), ofSeconds(1), ofHours(1));
-    static final BrokerSetting<Long> REQUEST_MEMORY_BYTES = longInteger("requestMemoryBytes", "queued.max.request.bytes", SystemSeams.requestMemoryByHeap(), MIB);
+    static final BrokerSetting<Integer> CONNECTIONS_MAX =
+            integer("connectionsMax", "max.connections", SystemSeams.connectionsByProcess(), 1, Integer.MAX_VALUE);
+    static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX =
+            integer("connectionsPerIpMax", "max.connections.per.ip", Integer.MAX_VALUE, 1, Integer.MAX_VALUE);
+    static final BrokerSetting<Duration> CONNECTION_IDLE_MAX =
+            timeLimit("connectionIdleMax", "connections.max.idle.ms", ofMinutes(10), ofSeconds(1));
+    static final BrokerSetting<Duration> HANDSHAKE_TIMEOUT =
+            duration("handshakeTimeout", "socket.connection.setup.timeout.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
+    static final BrokerSetting<Duration> TRANSFER_TIMEOUT =
+            duration("transferTimeout", "socket.transfer.timeout.ms", ofSeconds(30), ofSeconds(1), ofHours(1));
+    static final BrokerSetting<Long> REQUEST_MEMORY_BYTES =
+            longInteger("requestMemoryBytes", "queued.max.request.bytes", SystemSeams.requestMemoryByHeap(), MIB);
     static final BrokerSetting<Duration> SESSION_TTL =
             duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
     static final BrokerSetting<Duration> REPLICA_LAG_MAX =

@@ -23,8 +23,8 @@ import org.agrona.concurrent.SystemNanoClock;
 final class SystemSeams {
     private static final int LANES_MAX = 8;
     private static final int PROCESSORS_PER_LANE = 4;
-private static final long HEAP_BYTES_PER_CONNECTION = 64 * 1024;
-private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
+    private static final long HEAP_BYTES_PER_CONNECTION = 64 * 1024;
+    private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
 
     private SystemSeams() {}
 
@@ -76,7 +76,9 @@ private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
                 new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
                 new RequestMemory(config.requestMemoryBytes()),
                 new RequestMemory(config.requestMemoryBytes() / 4),
-                new InboundLimits.Timeouts(config.handshakeTimeout().toNanos(), config.transferTimeout().toNanos(),
+                new InboundLimits.Timeouts(
+                        config.handshakeTimeout().toNanos(),
+                        config.transferTimeout().toNanos(),
                         TimeUnit.NANOSECONDS.convert(config.connectionIdleMax())),
                 new ConnectionWarnings(config.brokerId(), nanoClock()));
     }

@@ -1,6 +1,5 @@
 package io.tidemark.transport;
 
-
 /** Why a listener closed or rejected a connection. */
 public enum ConnectionProblem {
     ACCEPT_FAILED("cannot accept connections; check the limit on open files"),

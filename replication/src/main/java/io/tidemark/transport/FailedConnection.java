@@ -7,19 +7,28 @@ import org.agrona.DirectBuffer;
 /** A connection for which no socket could be created. It never opens, so it discards whatever is sent. */
 record FailedConnection(long id, String remoteAddress) implements Connection {
     @Override
-    public boolean isOpen() { return false; }
+    public boolean isOpen() {
+        return false;
+    }
 
     @Override
-    public boolean isWritable() { return false; }
+    public boolean isWritable() {
+        return false;
+    }
 
     @Override
     public void send(DirectBuffer header, int index, int length) {}
 
     @Override
-    public void send(DirectBuffer header, int index, int length, DirectBuffer payload, int payloadIndex, int payloadLength) {}
+    public void send(
+            DirectBuffer header, int index, int length, DirectBuffer payload, int payloadIndex, int payloadLength) {}
 
     @Override
-    public void send(DirectBuffer header, int index, int length, LogSlice[] payloads, int count) { for (int i = 0; i < count; i++) { payloads[i].close(); } }
+    public void send(DirectBuffer header, int index, int length, LogSlice[] payloads, int count) {
+        for (int i = 0; i < count; i++) {
+            payloads[i].close();
+        }
+    }
 
     @Override
     public void flush() {}

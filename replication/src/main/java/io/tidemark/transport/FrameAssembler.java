@@ -24,7 +24,7 @@ final class FrameAssembler {
     private final FrameSink sink;
     private final Frame frame = new Frame();
     private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
-private int frameLengthMax;
+    private int frameLengthMax;
     private int gathered;
 
     FrameAssembler(int frameLengthMax, FrameSink sink) {
@@ -93,7 +93,9 @@ private int frameLengthMax;
             return 0;
         }
         final int frameLength = gather.getInt(0, BYTE_ORDER);
-        return frameLength > gathered - Integer.BYTES && frameLength <= frameLengthMax ? Integer.BYTES + frameLength : 0;
+        return frameLength > gathered - Integer.BYTES && frameLength <= frameLengthMax
+                ? Integer.BYTES + frameLength
+                : 0;
     }
 
     /** Frees the unused space of a buffer that is less than half full. */

@@ -128,7 +128,8 @@ final class InboundGuard {
             limits.clients().release(clientAddress);
         }
         if (cause instanceof WireFormatException) {
-            report(account == null ? ConnectionProblem.WRONG_PROTOCOL : ConnectionProblem.MALFORMED_REQUEST,
+            report(
+                    account == null ? ConnectionProblem.WRONG_PROTOCOL : ConnectionProblem.MALFORMED_REQUEST,
                     ", cause=" + cause.getMessage());
         }
     }

@@ -28,7 +28,8 @@ final class InboundGuards {
     InboundGuards(InboundLimits limits, EventLoop loop) {
         this.limits = limits;
         this.loop = loop;
-        this.handshakesMax = Math.max(HANDSHAKES_MIN, Math.min(HANDSHAKES_MAX, limits.clients().max() / 4));
+        this.handshakesMax = Math.max(
+                HANDSHAKES_MIN, Math.min(HANDSHAKES_MAX, limits.clients().max() / 4));
     }
 
     InboundGuard add(NettyConnection connection) {

@@ -1,13 +1,16 @@
 package io.tidemark.transport;
 
-
 /**
  * The limits on accepted connections, shared by all transports of a broker.
  *
  * @param brokerMemory for requests from other brokers, which therefore never wait for clients
  */
-public record InboundLimits(ConnectionQuota clients, RequestMemory clientMemory, RequestMemory brokerMemory,
-        Timeouts timeouts, ConnectionProblem.Listener problems) {
+public record InboundLimits(
+        ConnectionQuota clients,
+        RequestMemory clientMemory,
+        RequestMemory brokerMemory,
+        Timeouts timeouts,
+        ConnectionProblem.Listener problems) {
     /**
      * The deadlines of a connection.
      *

@@ -38,8 +38,8 @@ final class NettyConnection implements Connection, FrameSink {
     private final SendBuffer sendBuffer;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
-private FrameAssembler assembler;
-private @Nullable InboundGuard guard;
+    private FrameAssembler assembler;
+    private @Nullable InboundGuard guard;
     private String remoteAddress;
     private @Nullable ConnectionHandler handler;
     private State state = State.CONNECTING;
@@ -211,7 +211,7 @@ private @Nullable InboundGuard guard;
             return;
         }
         reading = on;
-updateAutoRead();
+        updateAutoRead();
         if (on && assembler.hasGathered() && !resumeDeferred) {
             // Defer, to avoid re-entering the caller.
             resumeDeferred = true;
@@ -226,7 +226,7 @@ updateAutoRead();
         }
         try {
             assembler.resume();
-updateMemory();
+            updateMemory();
             if (state == State.OPEN) {
                 handler().onReadComplete(this);
             }
@@ -269,7 +269,7 @@ updateMemory();
             if (state == State.OPEN) {
                 handler().onFrame(this, first);
                 assembler.onBytes(rest, 0, rest.capacity());
-updateMemory();
+                updateMemory();
             }
             if (state == State.OPEN) {
                 handler().onReadComplete(this);
@@ -308,9 +308,9 @@ updateMemory();
 
     @Override
     public void onFrame(Frame frame) {
-if (guard != null) {
-guard.onFrame();
-}
+        if (guard != null) {
+            guard.onFrame();
+        }
         handler().onFrame(this, frame);
     }
 
@@ -365,13 +365,13 @@ guard.onFrame();
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             final ByteBuf bytes = (ByteBuf) message;
-if (guard != null) {
-guard.onBytes();
-}
+            if (guard != null) {
+                guard.onBytes();
+            }
             try {
                 if (state == State.OPEN) {
                     assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
-updateMemory();
+                    updateMemory();
                 }
             } finally {
                 bytes.release();

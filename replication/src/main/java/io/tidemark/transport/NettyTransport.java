@@ -81,8 +81,8 @@ public final class NettyTransport implements Transport {
         this.frameLengthMax = frameLengthMax;
         final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(Thread.currentThread(), handlers);
-this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
-this.guards = limits == null ? null : new InboundGuards(limits, loop);
+        this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
+        this.guards = limits == null ? null : new InboundGuards(limits, loop);
     }
 
     /**
@@ -103,7 +103,8 @@ this.guards = limits == null ? null : new InboundGuards(limits, loop);
 
     /** Returns a factory whose transports share these limits. Their handlers must call {@link Connection#admit}. */
     public static TransportFactory factory(InboundLimits limits) {
-        return name -> new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName);
+        return name ->
+                new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName);
     }
 
     @Override
@@ -200,8 +201,8 @@ this.guards = limits == null ? null : new InboundGuards(limits, loop);
                 .channelFactory(() -> epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
-.childOption(ChannelOption.SO_KEEPALIVE, true)
-.handler(guards == null ? new ChannelInboundHandlerAdapter() : guards.acceptBackoff())
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .handler(guards == null ? new ChannelInboundHandlerAdapter() : guards.acceptBackoff())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -231,7 +232,8 @@ this.guards = limits == null ? null : new InboundGuards(limits, loop);
         connection.handler(acceptor.apply(connection));
     }
 
-    @Nullable InboundGuards guards() {
+    @Nullable
+    InboundGuards guards() {
         return guards;
     }
 
@@ -275,9 +277,12 @@ this.guards = limits == null ? null : new InboundGuards(limits, loop);
         // One timeout covers both steps, in place of Netty's.
         channel.config().setConnectTimeoutMillis(0);
         final Future<?> timeout = loop.schedule(
-                () -> connected.tryFailure(new TransportException("cannot connect: address=" + host + ":" + port
-                        + ", timeoutMs=" + timeoutMs + (resolved.isDone() ? "" : ", cause=name lookup timed out"), null)),
-                timeoutMs, TimeUnit.MILLISECONDS);
+                () -> connected.tryFailure(new TransportException(
+                        "cannot connect: address=" + host + ":" + port + ", timeoutMs=" + timeoutMs
+                                + (resolved.isDone() ? "" : ", cause=name lookup timed out"),
+                        null)),
+                timeoutMs,
+                TimeUnit.MILLISECONDS);
         connected.addListener(done -> {
             timeout.cancel(false);
             resolved.cancel(false);
@@ -297,8 +302,7 @@ this.guards = limits == null ? null : new InboundGuards(limits, loop);
         if (cause instanceof TransportException) {
             return cause;
         }
-        final String text =
-                cause instanceof UnknownHostException ? "unknown host" : String.valueOf(cause.getMessage());
+        final String text = cause instanceof UnknownHostException ? "unknown host" : String.valueOf(cause.getMessage());
         // Match only definite refusals, because they count as evidence that the process has exited.
         if (cause instanceof ConnectException && (text.contains("refused") || text.contains("error(-111)"))) {
             return new ConnectionRefusedException("connection refused: address=" + peer, cause);

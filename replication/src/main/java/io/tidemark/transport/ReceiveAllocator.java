@@ -15,7 +15,7 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int READS_MAX = 4;
 
     private ReceiveBuffer buffer;
-private @Nullable InboundGuard guard;
+    private @Nullable InboundGuard guard;
 
     ReceiveAllocator(ReceiveBuffer buffer) {
         super(READS_MAX);
@@ -23,8 +23,8 @@ private @Nullable InboundGuard guard;
     }
 
     void limitReadsBy(InboundGuard value) {
-guard = value;
-}
+        guard = value;
+    }
 
     /** Switches to the buffer of the transport that adopted the channel. */
     void readInto(ReceiveBuffer next) {

@@ -36,6 +36,6 @@ final class ReceiveBuffer {
                     "a read began before the bytes of the last one were handled: references=" + bytes.refCnt());
         }
         final int start = Math.max(0, CAPACITY - bytesMax);
-return bytes.setIndex(start, start).retain();
+        return bytes.setIndex(start, start).retain();
     }
 }

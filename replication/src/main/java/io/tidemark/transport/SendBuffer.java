@@ -29,8 +29,8 @@ final class SendBuffer {
     private final ArrayDeque<LogSlice> idleSlices = new ArrayDeque<>();
     private @Nullable ByteBuf current;
     private boolean dirty;
-private int slicesInFlight;
-private long completedWrites;
+    private int slicesInFlight;
+    private long completedWrites;
 
     SendBuffer(Channel channel, ChunkPool pool) {
         this.channel = channel;
@@ -72,10 +72,10 @@ private long completedWrites;
         final LogSlice mine = idle != null ? idle : new LogSlice();
         slice.transferTo(mine);
         final ChannelPromise written = channel.newPromise();
-slicesInFlight++;
+        slicesInFlight++;
         written.addListener(done -> {
-slicesInFlight--;
-completedWrites++;
+            slicesInFlight--;
+            completedWrites++;
             mine.close();
             idleSlices.addFirst(mine);
         });
@@ -108,7 +108,7 @@ completedWrites++;
         ByteBuf first = handedOver.peekFirst();
         while (first != null && first.refCnt() == 1) {
             handedOver.pollFirst();
-completedWrites++;
+            completedWrites++;
             pool.recycle(first);
             first = handedOver.peekFirst();
         }

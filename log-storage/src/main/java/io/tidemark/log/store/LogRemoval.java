@@ -49,12 +49,12 @@ public final class LogRemoval {
     /** A directory that waits for its last lease, or for the next attempt. */
     private static final class Waiting {
         private final List<MappedFile> mappings;
-private final long leaseDeadlineNs;
+        private final long leaseDeadlineNs;
         private long notBeforeNs;
 
         private Waiting(List<MappedFile> mappings, long notBeforeNs) {
             this.mappings = mappings;
-this.leaseDeadlineNs = notBeforeNs + LEASE_WAIT_NS;
+            this.leaseDeadlineNs = notBeforeNs + LEASE_WAIT_NS;
             this.notBeforeNs = notBeforeNs;
         }
 
