@@ -407,8 +407,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default a
-         * quarter of the limit on open files, and at most one per 64 KiB of heap. Key: {@code max.connections}.
+         * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default one
+         * per 64 KiB of heap. Key: {@code max.connections}.
          */
         public Builder connectionsMax(int value) {
             return set(BrokerSetting.CONNECTIONS_MAX, value);

@@ -61,10 +61,10 @@ final class SystemSeams {
                 FetchConfig.defaults());
     }
 
-    /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */
+    /** Returns the default limit on client connections, which leaves heap for logs and the host. */
     static int connectionsByProcess() {
         long byHeap = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
-        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, Long.MAX_VALUE / 4));
+        return (int) Math.min(Integer.MAX_VALUE, byHeap);
     }
 
     static long requestMemoryByHeap() {

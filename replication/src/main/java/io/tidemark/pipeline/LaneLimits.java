@@ -26,7 +26,7 @@ public record LaneLimits(
 
     public static final int PARKED_CONSUMES_MAX = 64 * 1024;
 
-    public static final int CONNECTIONS_MAX = 4 * 1024;
+    public static final int CONNECTIONS_MAX = Integer.MAX_VALUE;
 
     public LaneLimits {
         if (Integer.bitCount(ringSize) != 1

@@ -261,7 +261,7 @@ public final class NettyTransport implements Transport {
         final NettyConnection connection = register(channel, configure(channel), peer);
         connection.handler(handler);
         channel.pipeline().addLast(connection.events());
-        final ChannelFuture unused = loop.register(channel);
+        channel.unsafe().register(loop, new DefaultChannelPromise(channel, loop));
         resolveAndConnect(channel, host, port, timeoutNs).addListener(done -> {
             if (!done.isSuccess()) {
                 connection.closeFor(connectFailure(peer, done.cause()));

@@ -37,7 +37,7 @@ public final class LogRemoval {
     /** Time between two attempts to delete a directory. */
     public static final long RETRY_NS = TimeUnit.SECONDS.toNanos(30);
 
-    /** After this wait, files are unlinked despite leases. A leased file stays readable, and only it keeps its space. */
+    /** After this wait, files are unlinked despite leases. A leased file stays readable and keeps its space. */
     private static final long LEASE_WAIT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final LogDirectories directories;
