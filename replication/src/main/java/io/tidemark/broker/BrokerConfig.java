@@ -213,6 +213,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName);
     }
 
+    /** Returns how many bytes per second this broker may send to replicas outside the ISR. */
+    public long replicationThrottleBytes() {
+        return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values.byName);
+    }
+
     /** Returns the behaviour of leaders while the coordination service is unreachable. */
     public OnCoordinationLoss onCoordinationLoss() {
         return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName);
@@ -477,6 +482,15 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder replicaLagMaxRecords(long value) {
             return set(BrokerSetting.REPLICA_LAG_MAX_RECORDS, value);
+        }
+
+        /**
+         * Sets how many bytes per second this broker may send to replicas outside the ISR, unless {@code
+         * Admin.setReplicationThrottle} overrides it. 1 or more; default {@link Long#MAX_VALUE}, for no limit. Key:
+         * {@code replication.throttle.bytes} (-1 for no limit).
+         */
+        public Builder replicationThrottleBytes(long value) {
+            return set(BrokerSetting.REPLICATION_THROTTLE_BYTES, value);
         }
 
         /**

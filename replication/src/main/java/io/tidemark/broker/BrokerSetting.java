@@ -72,6 +72,8 @@ record BrokerSetting<T>(
             duration("replicaLagMax", "replica.lag.max.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
     static final BrokerSetting<Long> REPLICA_LAG_MAX_RECORDS =
             limit("replicaLagMaxRecords", "replica.lag.max.records", 1);
+    static final BrokerSetting<Long> REPLICATION_THROTTLE_BYTES =
+            limit("replicationThrottleBytes", "replication.throttle.bytes", 1);
     static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
             choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.STOP);
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -129,6 +130,27 @@ public interface Admin {
      * @return an outcome for each partition that was being reassigned or was not found
      */
     List<PartitionOutcome> cancelReassignments(List<String> topics);
+
+    /**
+     * Limits the rate at which each broker sends records to replicas outside the ISR: reassignment targets and
+     * followers that are catching up. The limit overrides {@code replication.throttle.bytes}, survives restarts and
+     * stays until it is cleared. Replicas cannot catch up unless it exceeds the rate at which their partitions grow.
+     *
+     * @param bytesPerSecond 1 or more; {@link Long#MAX_VALUE} for no limit
+     */
+    default void setReplicationThrottle(long bytesPerSecond) {
+        throw new UnsupportedOperationException("setReplicationThrottle");
+    }
+
+    /** Removes the limit of {@link #setReplicationThrottle}, so that each broker's own setting applies again. */
+    default void clearReplicationThrottle() {
+        throw new UnsupportedOperationException("clearReplicationThrottle");
+    }
+
+    /** Returns the limit of {@link #setReplicationThrottle} in bytes per second, or empty if none is set. */
+    default OptionalLong replicationThrottle() {
+        return OptionalLong.empty();
+    }
 
     /**
      * Moves leadership to each partition's preferred leader, the first assigned replica, if it is live and in sync.

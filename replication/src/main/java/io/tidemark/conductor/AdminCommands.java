@@ -47,6 +47,8 @@ final class AdminCommands {
             case CANCEL_REASSIGNMENT -> partitions(command, PartitionChanges.Kind.CANCEL_REASSIGNMENT);
             case ELECT_PREFERRED -> partitions(command, PartitionChanges.Kind.ELECT_PREFERRED);
             case ELECT_UNCLEAN -> partitions(command, PartitionChanges.Kind.ELECT_UNCLEAN);
+            case REPLICATION_THROTTLE ->
+                throw new IllegalArgumentException("not a controller operation: operation=" + operation);
         };
     }
 
@@ -135,7 +137,7 @@ final class AdminCommands {
         return command.targets().stream().map(AdminCommand.Target::brokers).toList();
     }
 
-    private static void checkKeys(AdminCommand command, String... known) {
+    static void checkKeys(AdminCommand command, String... known) {
         for (String key : new TreeSet<>(command.settings().keySet())) {
             if (!List.of(known).contains(key)) {
                 throw new IllegalArgumentException("unknown setting: topic=" + command.topic() + ", setting=" + key

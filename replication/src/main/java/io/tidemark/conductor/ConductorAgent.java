@@ -36,6 +36,8 @@ import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.pipeline.IsrOutcome;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.WireFormatException;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             MetadataApplier state,
             FailedReplicas failedReplicas,
             FailureDetector detector,
+            ClusterThrottle throttle,
             ControlRequests requests,
             ControlledShutdown shutdown,
             Watch brokersWatch) {}
@@ -230,6 +233,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                         controller,
                         new ControllerEviction(coordination, calls, callbacks),
                         callbacks),
+                new ClusterThrottle(context, queue, log),
                 new ControlRequests(brokerId, self.minIsrDefault(), callbacks),
                 new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, callbacks),
                 BrokersWatch.open(coordination, brokerId, queue, callbacks));
@@ -283,6 +287,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             controller.lost("the conductor is stopping");
             current.state().close();
             current.brokersWatch().close();
+            current.throttle().close();
             current.detector().close();
             current.transport().close();
         }
@@ -601,6 +606,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         @Override
         public boolean admin(ControllerRequest request, long waitNs, Consumer<@Nullable AdminResult> result) {
             return controller.admin(request, waitNs, result);
+        }
+
+        @Override
+        public void throttle(AdminCommand command, Consumer<AdminReply> reply) {
+            running().throttle().handle(command, reply);
         }
 
         /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would look duplicate. */

@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,8 @@ public record ConductorContext(
         RandomGenerator random,
         ControllerSettings controller,
         Supplier<Map<String, Long>> counters,
-        ConductorObserver observer) {
+        ConductorObserver observer,
+        ReplicationThrottle throttle) {
     /**
      * The broker's identity and cluster settings.
      *

@@ -221,6 +221,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         LOG.info("Broker {} resigned as controller: epoch={}, reason={}", brokerId, epoch, reason);
     }
 
+    void throttleChanged(String rate) {
+        LOG.info("The replication throttle of broker {} is now {}", brokerId, rate);
+    }
+
     void leaving() {
         LOG.info("Broker {} is shutting down: moving its leaderships to other brokers", brokerId);
     }

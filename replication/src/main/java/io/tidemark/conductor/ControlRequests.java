@@ -11,6 +11,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
 import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -62,6 +63,9 @@ final class ControlRequests {
         boolean admin(ControllerRequest change, long waitNs, Consumer<@Nullable AdminResult> result);
 
         long nextProducerId();
+
+        /** Reads or changes the replication throttle, which needs no controller. */
+        void throttle(AdminCommand command, Consumer<AdminReply> reply);
 
         /** The highest controller epoch seen. */
         long controllerEpoch();
@@ -117,6 +121,10 @@ final class ControlRequests {
     private void admin(long connectionId, AdminRequestDecoder request) {
         final long correlationId = request.correlationId();
         AdminCommand command = AdminCommand.decode(request);
+        if (command.operation() == AdminOperation.REPLICATION_THROTTLE.code()) {
+            host.throttle(command, result -> reply(connectionId, correlationId, result));
+            return;
+        }
         ControllerRequest change;
         try {
             change = AdminCommands.toRequest(command, minIsrDefault);

@@ -2,6 +2,7 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.EpochEnd;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.ReplicaStorage;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,14 @@ final class FetchEntry {
     boolean ready;
     /** Whether the entry is queued in {@link FetchSession#offsetUpdates}. */
     boolean offsetUpdateQueued;
+    /** Whether the entry is queued in {@link FetchSession#throttled}. */
+    boolean throttled;
+    /** Whether the {@link ProducerWindow} ignores the entry. */
+    boolean stalled;
+    /** Whether data was sent while the replica was catching up, and it has not caught up since. */
+    boolean joining;
+    /** The entry's share of the {@link ProducerWindow}. */
+    long windowBytes;
 
     ErrorCode code = ErrorCode.NONE;
     int divergingEpoch = -1;
@@ -41,6 +50,11 @@ final class FetchEntry {
     FetchEntry(FetchSession session, PartitionId id) {
         this.session = session;
         this.id = id;
+    }
+
+    boolean isCatchingUp() {
+        PartitionLeader leader = partition == null ? null : partition.leader();
+        return leader != null && leader.isCatchingUp(session.broker, fetchOffset);
     }
 
     void setResult(ErrorCode newCode) {

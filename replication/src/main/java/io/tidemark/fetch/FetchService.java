@@ -47,6 +47,7 @@ public final class FetchService {
     private final PartitionFaults faults;
     private final CorruptionCheck corruption;
     private final AtomicLong replyCounter;
+    private final ReplicationThrottle throttle;
     private final MessageWriter writer = new MessageWriter();
     private final ArrayList<FetchSession> sessions = new ArrayList<>();
     private final ArrayList<FetchSession> toServe = new ArrayList<>();
@@ -54,12 +55,18 @@ public final class FetchService {
     private final LogSlice[] slices = new LogSlice[REPLY_PARTITIONS_MAX];
     private int chosenCount;
     private int sliceCount;
+    private int chosenBytes;
 
-    public FetchService(PartitionMap<ServedPartition> partitions, PartitionFaults faults, AtomicLong replyCounter) {
+    public FetchService(
+            PartitionMap<ServedPartition> partitions,
+            PartitionFaults faults,
+            AtomicLong replyCounter,
+            ReplicationThrottle throttle) {
         this.partitions = partitions;
         this.faults = faults;
         this.corruption = new CorruptionCheck(faults);
         this.replyCounter = replyCounter;
+        this.throttle = throttle;
         for (int i = 0; i < slices.length; i++) {
             slices[i] = new LogSlice();
         }
@@ -75,10 +82,7 @@ public final class FetchService {
         session.closed = true;
         session.waiting = false;
         sessions.remove(session);
-        session.entries.forEach(this::detach);
-        session.entries.clear();
-        session.ready.clear();
-        session.offsetUpdates.clear();
+        clear(session);
     }
 
     /**
@@ -89,6 +93,7 @@ public final class FetchService {
         for (int i = 0; i < sessions.size(); i++) {
             FetchSession session = sessions.get(i);
             if (session.broker == broker && session.incarnation <= incarnation) {
+                session.window.suspend();
                 session.nextSequence = NO_SEQUENCE;
             }
         }
@@ -103,10 +108,7 @@ public final class FetchService {
         }
         int sequence = request.sessionSequence();
         if (sequence == 0) {
-            session.entries.forEach(this::detach);
-            session.entries.clear();
-            session.ready.clear();
-            session.offsetUpdates.clear();
+            clear(session);
         } else if (sequence != session.nextSequence) {
             session.nextSequence = NO_SEQUENCE;
             replyError(session, ErrorCode.INVALID_FETCH_SESSION);
@@ -123,8 +125,10 @@ public final class FetchService {
             entry.lastFetchedEpoch = p.lastFetchedEpoch();
             entry.storage = p.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
             entry.armed = true;
+            entry.stalled = entry.storage == ReplicaStorage.FULL;
             entry.forgetSent();
             evaluate(entry, nowNs);
+            session.window.onFetch(entry);
         }
         for (FetchRequestDecoder.ForgottenDecoder f : request.forgotten()) {
             forget(session, f, nowNs);
@@ -159,6 +163,18 @@ public final class FetchService {
         }
     }
 
+    /** Counts an append with acks LEADER or NONE against each follower, and returns whether it paused the producer. */
+    public boolean applyBackPressure(ServedPartition partition, int bytes, Pausable producer, long nowNs) {
+        boolean paused = false;
+        for (int i = 0; i < partition.entries.size(); i++) {
+            FetchEntry entry = partition.entries.get(i);
+            if (entry.code == ErrorCode.NONE && !entry.stalled && !(throttle.isLimited() && entry.isCatchingUp())) {
+                paused |= entry.session.window.onAppended(entry, bytes, producer, nowNs);
+            }
+        }
+        return paused;
+    }
+
     /** Called when the high watermark or log start offset changes. */
     public void onOffsetUpdate(ServedPartition partition) {
         ArrayList<FetchEntry> entries = partition.entries;
@@ -175,6 +191,7 @@ public final class FetchService {
         ArrayList<FetchEntry> entries = partition.entries;
         for (int i = 0; i < entries.size(); i++) {
             FetchEntry entry = entries.get(i);
+            entry.session.window.remove(entry);
             if (entry.armed) {
                 evaluate(entry, nowNs);
                 if (entry.ready && entry.session.waiting && !toServe.contains(entry.session)) {
@@ -189,7 +206,7 @@ public final class FetchService {
         int replies = 0;
         for (int i = 0; i < toServe.size(); i++) {
             FetchSession session = toServe.get(i);
-            if (session.waiting && !session.closed && reply(session, nowNs >= session.parkedUntilNs)) {
+            if (session.waiting && !session.closed && reply(session, nowNs)) {
                 replies++;
             }
         }
@@ -197,12 +214,15 @@ public final class FetchService {
         return replies;
     }
 
-    /** Completes expired fetches and returns the number of replies. */
+    /** Completes fetches that are due, stops waiting for stalled followers, and returns the number of replies. */
     public int onTime(long nowNs) {
         int replies = 0;
         for (int i = 0; i < sessions.size(); i++) {
             FetchSession session = sessions.get(i);
-            if (session.waiting && nowNs >= session.parkedUntilNs && reply(session, true)) {
+            if (nowNs >= session.window.deadlineNs()) {
+                session.window.suspend();
+            }
+            if (session.waiting && nowNs >= session.replyDueNs() && reply(session, nowNs)) {
                 replies++;
             }
         }
@@ -215,8 +235,9 @@ public final class FetchService {
         for (int i = 0; i < sessions.size(); i++) {
             FetchSession session = sessions.get(i);
             if (session.waiting) {
-                deadlineNs = Math.min(deadlineNs, session.parkedUntilNs);
+                deadlineNs = Math.min(deadlineNs, session.replyDueNs());
             }
+            deadlineNs = Math.min(deadlineNs, session.window.deadlineNs());
         }
         return deadlineNs;
     }
@@ -307,12 +328,13 @@ public final class FetchService {
     }
 
     /** Replies if there is data or an error, or the wait has expired. */
-    private boolean reply(FetchSession session, boolean expired) {
+    private boolean reply(FetchSession session, long nowNs) {
+        chosenBytes = 0;
         chosenCount = 0;
         sliceCount = 0;
         try {
-            choose(session);
-            if (chosenCount == 0 && !expired) {
+            choose(session, nowNs);
+            if (chosenCount == 0 && nowNs < session.parkedUntilNs) {
                 return false;
             }
             chooseOffsetUpdates(session);
@@ -333,28 +355,78 @@ public final class FetchService {
         }
     }
 
-    private void choose(FetchSession session) {
-        int bytes = 0;
-        while (!session.ready.isEmpty() && chosenCount < REPLY_PARTITIONS_MAX && bytes < session.maxBytes) {
+    /** In-sync partitions come first. If they fill a reply, throttled ones come first in the next. */
+    private void choose(FetchSession session, long nowNs) {
+        ReplicationThrottle.Schedule schedule = throttle.schedule();
+        if (session.schedule != schedule) {
+            session.schedule = schedule;
+            session.throttledUntilNs = nowNs;
+        }
+        if (session.throttledFirst) {
+            chooseThrottled(session, schedule, nowNs);
+        }
+        while (!session.ready.isEmpty() && hasRoom(session.maxBytes)) {
             FetchEntry entry = session.ready.removeFirst();
             entry.ready = false;
-            if (!entry.armed) {
-                continue;
-            }
-            if (entry.code == ErrorCode.NONE && !read(entry, session.maxBytes - bytes)) {
-                continue;
-            }
-            if (bytes > 0 && entry.payloadLength > REPLY_BYTES_MAX - bytes && entry.payloadLength > 0) {
-                // A read returns at least one batch, which may not fit the frame. It starts the next reply.
-                slices[--sliceCount].close();
-                entry.payloadLength = 0;
+            if (entry.armed && entry.code == ErrorCode.NONE && throttle.isLimited() && entry.isCatchingUp()) {
+                session.throttle(entry);
+            } else if (!add(entry, session.maxBytes, nowNs)) {
                 entry.ready = true;
                 session.ready.addFirst(entry);
+                session.throttledFirst = false;
                 return;
             }
-            bytes += entry.payloadLength;
-            chosen[chosenCount++] = entry;
         }
+        session.throttledFirst = !session.throttledFirst && !hasRoom(session.maxBytes);
+        chooseThrottled(session, schedule, nowNs);
+    }
+
+    private void chooseThrottled(FetchSession session, ReplicationThrottle.Schedule schedule, long nowNs) {
+        if (session.throttled.isEmpty() || nowNs < session.throttledUntilNs) {
+            return;
+        }
+        int before = chosenBytes;
+        int limit = (int) Math.min(session.maxBytes, before + schedule.chunkBytes());
+        while (!session.throttled.isEmpty() && hasRoom(limit)) {
+            FetchEntry entry = session.throttled.removeFirst();
+            entry.throttled = false;
+            if (!add(entry, limit, nowNs)) {
+                entry.throttled = true;
+                session.throttled.addFirst(entry);
+                session.throttledFirst = true;
+                break;
+            }
+        }
+        if (chosenBytes > before) {
+            session.throttledUntilNs = schedule.reserve(chosenBytes - before, nowNs);
+        }
+    }
+
+    private boolean hasRoom(int replyBytesMax) {
+        return chosenCount < REPLY_PARTITIONS_MAX && chosenBytes < replyBytesMax;
+    }
+
+    /** Adds the entry to the reply if it has data or an error. Returns false if it must wait for the next reply. */
+    private boolean add(FetchEntry entry, int replyBytesMax, long nowNs) {
+        if (!entry.armed || (entry.code == ErrorCode.NONE && !read(entry, replyBytesMax - chosenBytes))) {
+            return true;
+        }
+        ServedPartition partition = entry.partition;
+        if (partition == null || entry.code != ErrorCode.NONE) {
+            entry.session.window.remove(entry);
+        } else if (chosenBytes > 0 && entry.payloadLength > REPLY_BYTES_MAX - chosenBytes) {
+            // A read returns at least one batch, which may not fit the frame.
+            slices[--sliceCount].close();
+            entry.payloadLength = 0;
+            return false;
+        } else {
+            boolean reachedEnd = slices[sliceCount - 1].nextOffset() >= partition.log.logEndOffset();
+            entry.session.window.onSent(entry, reachedEnd, nowNs);
+        }
+        entry.armed = false;
+        chosenBytes += entry.payloadLength;
+        chosen[chosenCount++] = entry;
+        return true;
     }
 
     /** Leases a slice for the entry. Returns false if it has neither data nor an error. */
@@ -396,7 +468,7 @@ public final class FetchService {
             FetchEntry entry = session.offsetUpdates.removeFirst();
             entry.offsetUpdateQueued = false;
             ServedPartition partition = entry.partition;
-            if (entry.armed && entry.code == ErrorCode.NONE && !isChosen(entry) && partition != null) {
+            if (entry.armed && entry.code == ErrorCode.NONE && partition != null) {
                 PartitionLeader leader = partition.leader();
                 if (leader != null
                         && (leader.highWatermark() != entry.sentHighWatermark
@@ -405,10 +477,6 @@ public final class FetchService {
                 }
             }
         }
-    }
-
-    private boolean isChosen(FetchEntry entry) {
-        return entry.payloadLength > 0;
     }
 
     private void encode(FetchSession session) {
@@ -437,9 +505,6 @@ public final class FetchService {
             entry.sentLogStartOffset = logStartOffset;
             if (entry.payloadLength > 0) {
                 entry.sentDataAt = entry.fetchOffset;
-            }
-            if (entry.payloadLength > 0 || entry.code != ErrorCode.NONE) {
-                entry.armed = false;
             }
         }
     }
@@ -470,7 +535,17 @@ public final class FetchService {
         return entry;
     }
 
+    private void clear(FetchSession session) {
+        session.entries.forEach(this::detach);
+        session.entries.clear();
+        session.ready.clear();
+        session.offsetUpdates.clear();
+        session.throttled.clear();
+        session.window.clearCatchUp();
+    }
+
     private void detach(FetchEntry entry) {
+        entry.session.window.remove(entry);
         ServedPartition partition = entry.partition;
         if (partition != null) {
             partition.entries.remove(entry);

@@ -2,6 +2,7 @@ package io.tidemark.fetch;
 
 import io.tidemark.transport.Connection;
 import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 
 /** The leader's state for one follower connection: its partitions and parked request. Owned by the progress stage. */
 public final class FetchSession {
@@ -13,6 +14,17 @@ public final class FetchSession {
     final ArrayDeque<FetchEntry> ready = new ArrayDeque<>();
     /** Entries with a new high watermark or log start. */
     final ArrayDeque<FetchEntry> offsetUpdates = new ArrayDeque<>();
+    /** Entries whose data waits for the {@link ReplicationThrottle}, oldest first. */
+    final ArrayDeque<FetchEntry> throttled = new ArrayDeque<>();
+
+    final ProducerWindow window = new ProducerWindow(this);
+
+    /** The schedule in which {@link #throttledUntilNs} was reserved. */
+    ReplicationThrottle.@Nullable Schedule schedule;
+
+    long throttledUntilNs;
+    /** Whether the last reply had no room for throttled entries. */
+    boolean throttledFirst;
 
     int nextSequence;
     /** Whether a request is parked. */
@@ -49,5 +61,20 @@ public final class FetchSession {
             entry.offsetUpdateQueued = true;
             offsetUpdates.addLast(entry);
         }
+    }
+
+    void throttle(FetchEntry entry) {
+        if (!entry.throttled) {
+            entry.throttled = true;
+            throttled.addLast(entry);
+        }
+        // The operator has chosen to slow this replica, so producers do not wait for it.
+        window.remove(entry);
+        window.clearCatchUp();
+    }
+
+    /** Returns when the parked request expires or throttled data may be sent. */
+    long replyDueNs() {
+        return throttled.isEmpty() ? parkedUntilNs : Math.min(parkedUntilNs, throttledUntilNs);
     }
 }

@@ -16,6 +16,8 @@ public final class FollowedPartition {
 
     int leaderEpoch = -1;
     long requestedOffset = -1;
+    /** The correlation id of the last request that listed the partition. */
+    long requestId;
     /** Whether the partition is queued for the next request. */
     boolean fetchQueued;
 
@@ -50,6 +52,14 @@ public final class FollowedPartition {
 
     public void setDiskFull(boolean isFull) {
         isDiskFull = isFull;
+    }
+
+    /**
+     * Returns whether a reply is for the current position. If a request crosses the reply to the one it replaces, the
+     * leader sends the same batches twice, and only the second reply counts.
+     */
+    boolean accepts(int repliedEpoch, long repliedId) {
+        return repliedEpoch == leaderEpoch && repliedId >= requestId;
     }
 
     public boolean isHeld() {

@@ -329,7 +329,8 @@ final class LeaderConnection implements ConnectionHandler {
 
     private void onFetchReply(Frame frame) {
         FetchReplyDecoder reply = reader.fetchReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        boolean newest = reply.correlationId() == correlationId;
+        long repliedId = reply.correlationId();
+        boolean newest = repliedId == correlationId;
         replied |= newest;
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.INVALID_FETCH_SESSION) {
@@ -356,7 +357,7 @@ final class LeaderConnection implements ConnectionHandler {
                         + length + ", left=" + (end - index));
             }
             FollowedPartition partition = partitions.get(p.topicIdHigh(), p.topicIdLow(), p.partition());
-            if (partition != null && partition.leaderEpoch == p.leaderEpoch()) {
+            if (partition != null && partition.accepts(p.leaderEpoch(), repliedId)) {
                 onPartition(partition, p, frame.buffer(), index);
             }
             index += length;
@@ -429,6 +430,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .maxBytes(fetcher.config().maxBytes());
         FetchRequestEncoder.PartitionsEncoder group = request.partitionsCount(count);
         for (int i = 0; i < count; i++) {
+            requested.get(i).requestId = correlationId;
             encode(group.next(), requested.get(i));
         }
         FetchRequestEncoder.ForgottenEncoder forgottenGroup = request.forgottenCount(forgottenCount);

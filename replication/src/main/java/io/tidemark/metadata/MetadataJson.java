@@ -198,6 +198,15 @@ public final class MetadataJson {
         return number;
     }
 
+    /** Decodes a rate in bytes per second. */
+    public static long decodeRate(String key, byte[] value) {
+        long rate = decodeNumber(key, value);
+        if (rate == 0) {
+            throw new MetadataFormatException("a rate must be at least 1 byte per second: key=" + key + ", value=0");
+        }
+        return rate;
+    }
+
     private static MetadataFormatException badNumber(String key, String text, @Nullable NumberFormatException cause) {
         String message = "bad stored value: key=" + key + ", value=" + JsonFields.shorten(text)
                 + "; expected a decimal number that is not negative; restore the key's value";

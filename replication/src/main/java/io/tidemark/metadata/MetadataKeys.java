@@ -12,6 +12,8 @@ import java.util.UUID;
 public final class MetadataKeys {
     /** The cluster's id, a UUID as text. Never deleted. */
     public static final Key CLUSTER_ID = Key.of("/cluster/id");
+    /** Overrides the replication throttle of every broker, in bytes per second. */
+    public static final Key REPLICATION_THROTTLE = Key.of("/cluster/replication_throttle");
     /** Directory of the registrations of live brokers. */
     public static final Key BROKER_IDS = Key.of("/brokers/ids");
     /** Directory of the last incarnation of every broker that ever registered. */

@@ -40,6 +40,7 @@ final class SnapshotValidator {
     static void checkEntry(Key key, byte[] value) {
         if (!StoreContents.covers(key)
                 || DIRECTORIES.contains(key)
+                || MetadataKeys.REPLICATION_THROTTLE.isAncestorOf(key)
                 || COUNTERS.stream().anyMatch(counter -> counter.isAncestorOf(key))
                 || RESERVED.stream()
                         .anyMatch(other -> other.equals(key) || other.isAncestorOf(key) || key.isAncestorOf(other))) {
@@ -59,6 +60,8 @@ final class SnapshotValidator {
                 || key.parent().equals(MetadataKeys.BROKER_INCARNATIONS)
                 || key.parent().equals(MetadataKeys.BROKER_CHECKPOINTS)) {
             MetadataJson.decodeNumber(key.path(), value);
+        } else if (key.equals(MetadataKeys.REPLICATION_THROTTLE)) {
+            MetadataJson.decodeRate(key.path(), value);
         } else if (MetadataKeys.partitionOf(key).isPresent()) {
             MetadataJson.decodePartition(key.path(), value);
         } else if (MetadataKeys.tombstoneOf(key).isPresent()) {

@@ -213,6 +213,13 @@ public final class PartitionLeader {
         return tracker().stored();
     }
 
+    /** Returns whether a follower is outside the maximal ISR and too far behind to join it. */
+    public boolean isCatchingUp(int broker, long fetchOffset) {
+        ReplicaProgress progress = tracker().progress(broker);
+        return fetchOffset < highWatermark.joinOffset()
+                && (progress == null || progress.acknowledged() == Long.MAX_VALUE);
+    }
+
     public boolean isProposalInDoubt() {
         return tracker().proposed() != null;
     }

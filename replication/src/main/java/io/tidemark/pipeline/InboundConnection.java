@@ -1,6 +1,7 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.fetch.FetchSession;
+import io.tidemark.fetch.Pausable;
 import io.tidemark.fetch.Requester;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -14,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * An accepted connection, with the peer's identity and flow control. Owned by the lane.
  *
  * <p>Reading pauses when the connection is not writable or its pending requests reach the limit. It resumes once the
- * connection is writable and they have fallen to half the limit.
+ * connection is writable and they have fallen to half the limit. It also pauses while a producer is too far ahead of
+ * a follower.
  */
-final class InboundConnection implements ConnectionHandler, Requester {
+final class InboundConnection implements ConnectionHandler, Requester, Pausable {
     private final Lane lane;
     private final Connection connection;
     private final int pendingMax;
@@ -27,6 +29,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
     private @Nullable FetchSession session;
     private int peerVersion;
     private int pending;
+    private int pauses;
     private boolean reading = true;
     private boolean flushQueued;
     private boolean closed;
@@ -123,6 +126,23 @@ final class InboundConnection implements ConnectionHandler, Requester {
     }
 
     @Override
+    public void pause() {
+        pauses++;
+        if (reading) {
+            setReading(false);
+        }
+    }
+
+    @Override
+    public void unpause() {
+        if (--pauses == 0) {
+            resume();
+            // The flush wakes an embedded client.
+            onSent();
+        }
+    }
+
+    @Override
     public void onSent() {
         if (!flushQueued) {
             flushQueued = true;
@@ -177,7 +197,7 @@ final class InboundConnection implements ConnectionHandler, Requester {
     }
 
     private void resume() {
-        if (!closed && pending <= pendingMax / 2 && connection.isWritable()) {
+        if (!closed && pauses == 0 && pending <= pendingMax / 2 && connection.isWritable()) {
             setReading(true);
         }
     }

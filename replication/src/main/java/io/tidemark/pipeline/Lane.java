@@ -86,7 +86,7 @@ final class Lane implements ReplicaSink {
         this.ring = ring;
         this.transport = transport;
         LaneConfig config = context.config();
-        fetches = new FetchService(served, faults, context.counters().fetchReplies());
+        fetches = new FetchService(served, faults, context.counters().fetchReplies(), context.throttle());
         consumes = new ConsumeService(served, faults, config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, this);
         append = new AppendStage(partitions, served, context.lease(), context.counters(), faults, fullLogs);

@@ -1,6 +1,7 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.controller.ClusterImage;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.transport.TransportFactory;
 import java.util.function.Supplier;
 import org.agrona.concurrent.NanoClock;
@@ -19,4 +20,5 @@ public record LaneContext(
         Supplier<ClusterImage> image,
         LeaseRule lease,
         LaneCounters counters,
-        ConnectionHandoff handoff) {}
+        ConnectionHandoff handoff,
+        ReplicationThrottle throttle) {}

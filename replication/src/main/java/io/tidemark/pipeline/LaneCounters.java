@@ -16,6 +16,7 @@ public final class LaneCounters {
     private final AtomicLong batchesAppended = new AtomicLong();
     private final AtomicLong fetchReplies = new AtomicLong();
     private final AtomicLong acksSent = new AtomicLong();
+    private final AtomicLong producerPauses = new AtomicLong();
     private final AtomicLong partitionsFailed = new AtomicLong();
     private final AtomicLong backPressure = new AtomicLong();
 
@@ -30,6 +31,7 @@ public final class LaneCounters {
         values.put("batches.appended", batchesAppended.get());
         values.put("fetch.replies", fetchReplies.get());
         values.put("acks.sent", acksSent.get());
+        values.put("producer.pauses", producerPauses.get());
         values.put("partitions.failed", partitionsFailed.get());
         values.put("requests.refused", backPressure.get());
         return values;
@@ -75,6 +77,10 @@ public final class LaneCounters {
 
     AtomicLong fetchReplies() {
         return fetchReplies;
+    }
+
+    AtomicLong producerPauses() {
+        return producerPauses;
     }
 
     AtomicLong acksSent() {

@@ -143,6 +143,11 @@ final class ProgressStage {
         if (leader != null) {
             leader.onLogEnd(event.nextOffset, partition.log.logStartOffset(), nowNs);
             fetches.onAppended(partition.served);
+            if (event.acks != AppendStage.ACKS_ALL
+                    && event.source != null
+                    && fetches.applyBackPressure(partition.served, event.length, event.source, nowNs)) {
+                LaneCounters.add(context.counters().producerPauses(), 1);
+            }
         }
         markChanged(partition);
     }

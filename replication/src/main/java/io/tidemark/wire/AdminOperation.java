@@ -11,7 +11,8 @@ public enum AdminOperation {
     REASSIGN(10),
     CANCEL_REASSIGNMENT(11),
     ELECT_PREFERRED(12),
-    ELECT_UNCLEAN(13);
+    ELECT_UNCLEAN(13),
+    REPLICATION_THROTTLE(20);
 
     private static final AdminOperation[] OPERATIONS = values();
 

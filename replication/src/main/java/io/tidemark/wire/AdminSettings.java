@@ -14,6 +14,8 @@ public final class AdminSettings {
 
     /** The expected topic id. */
     public static final String TOPIC_ID = "topic.id";
+    /** The new replication throttle in bytes per second, or empty to clear it. */
+    public static final String THROTTLE_BYTES = "replication.throttle.bytes";
 
     private AdminSettings() {}
 }

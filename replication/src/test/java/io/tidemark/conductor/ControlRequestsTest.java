@@ -437,4 +437,9 @@ class ControlRequestsTest implements ControlRequests.Host {
     public long incarnation() {
         return 12;
     }
+
+    @Override
+    public void throttle(AdminCommand command, Consumer<AdminReply> reply) {
+        throw new AssertionError("unexpected: " + command);
+    }
 }

@@ -52,7 +52,8 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private final PartitionMap<ServedPartition> partitions = new PartitionMap<>();
-    private final FetchService fetches = new FetchService(partitions, this, new AtomicLong());
+    private final FetchService fetches = new FetchService(
+            partitions, this, new AtomicLong(), new ReplicationThrottle(ReplicationThrottle.UNLIMITED));
     private final ConsumeService consumes = new ConsumeService(partitions, this, 10);
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();

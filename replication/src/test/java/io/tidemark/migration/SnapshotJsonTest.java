@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Key;
+import io.tidemark.metadata.MetadataKeys;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,5 +90,14 @@ class SnapshotJsonTest {
         String message = assertThrows(MigrationException.class, () -> MetadataSnapshot.fromJson(json))
                 .toString();
         assertTrue(message.contains(expected), message);
+    }
+
+    @Test
+    void shouldCarryAndValidateTheReplicationThrottle() {
+        MetadataSnapshot snapshot =
+                new MetadataSnapshot("c", Map.of(MetadataKeys.REPLICATION_THROTTLE, "5000".getBytes(UTF_8)));
+        assertEquals(snapshot, MetadataSnapshot.fromJson(snapshot.toJson().getBytes(UTF_8)));
+        byte[] zero = snapshot.toJson().replace("5000", "0").getBytes(UTF_8);
+        assertThrows(MigrationException.class, () -> MetadataSnapshot.fromJson(zero));
     }
 }

@@ -62,6 +62,7 @@ final class FakeNetwork implements TransportFactory {
 
     private final Map<Integer, FakeTransport> listeners = new HashMap<>();
     final List<FakeConnection> connections = new ArrayList<>();
+    int framesPerRead = Integer.MAX_VALUE;
     private int nextPort = 9000;
     private Interceptor interceptor = sent -> sent;
 
@@ -281,12 +282,12 @@ final class FakeNetwork implements TransportFactory {
             unflushed.clear();
         }
 
-        /** Delivers all queued frames as one read. */
+        /** Delivers queued frames as one read. */
         private void read() {
             if (!open || !reading || unread.isEmpty()) {
                 return;
             }
-            while (open && reading && !unread.isEmpty()) {
+            for (int i = 0; i < framesPerRead && open && reading && !unread.isEmpty(); i++) {
                 Sent sent = unread.removeFirst();
                 byte[] bytes = new byte[sent.header().length + sent.payload().length];
                 System.arraycopy(sent.header(), 0, bytes, 0, sent.header().length);

@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.LagLimit;
@@ -29,6 +30,7 @@ final class LaneNode {
     final Path directory;
     final FakeConductor conductor = new FakeConductor();
     final LaneCounters counters = new LaneCounters();
+    final ReplicationThrottle throttle = new ReplicationThrottle(ReplicationThrottle.UNLIMITED);
     final Map<PartitionId, Log> logs = new LinkedHashMap<>();
     final Map<PartitionId, LogHandle> handles = new HashMap<>();
     private final FakeNetwork network;
@@ -111,7 +113,8 @@ final class LaneNode {
                 () -> image,
                 new LeaseRule(this::lease, settings.continuesAcksAll()),
                 counters,
-                new ConnectionHandoff(1));
+                new ConnectionHandoff(1),
+                throttle);
     }
 
     private boolean lease(long candidate) {

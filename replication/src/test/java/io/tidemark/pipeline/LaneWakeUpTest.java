@@ -7,6 +7,7 @@ import com.lmax.disruptor.InsufficientCapacityException;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
@@ -234,7 +235,8 @@ class LaneWakeUpTest {
                 () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
                 new LeaseRule(incarnation -> true, false),
                 new LaneCounters(),
-                new ConnectionHandoff(1)));
+                new ConnectionHandoff(1),
+                new ReplicationThrottle(ReplicationThrottle.UNLIMITED)));
     }
 
     private static AgentRunner run(LaneAgent lane) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
@@ -97,7 +98,8 @@ class ParkedFetchRaceTest {
                     () -> ClusterImage.empty(LaneCluster.CLUSTER_ID),
                     new LeaseRule(incarnation -> true, false),
                     new LaneCounters(),
-                    new ConnectionHandoff(1)));
+                    new ConnectionHandoff(1),
+                    new ReplicationThrottle(ReplicationThrottle.UNLIMITED)));
             syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
             lane.sync().wakeUp(() -> LockSupport.unpark(syncRunner.thread()));
             laneRunner = runner(lane, new LaneIdle(lane));

@@ -201,6 +201,11 @@ record Knobs(
                 sizes);
     }
 
+    /** Runs with small buffers also throttle replication, to a rate above that of the clients. */
+    long throttleBytes() {
+        return sizes.equals(Sizes.USUAL) ? Long.MAX_VALUE : 1000L * (valueBytesMax + 200);
+    }
+
     Duration sessionTtl() {
         return Duration.ofMillis(sessionTtlMs);
     }

@@ -69,4 +69,29 @@ final class MoveScenarios {
             scenario.end();
         }
     }
+
+    // The throttle delays only the new replica, also under a new controller and a new leader.
+    void shouldThrottleAReassignmentAcrossFailovers() {
+        try (Scenario scenario = new Scenario(4, 3, 2)) {
+            for (int batch = 0; batch < 30; batch++) {
+                scenario.commit(1);
+            }
+            List<Integer> target = List.of(1, 2, 3, 4);
+            scenario.await("the throttle", scenario.client.client().setReplicationThrottle(1)::isDone);
+            scenario.runFor(Scenario.SECOND_NS);
+            scenario.await(
+                    "the start of the move", scenario.client.client().reassign(SimClient.TOPIC, 0, target)::isDone);
+            for (SimBroker broker : List.of(scenario.controller(), scenario.leader())) {
+                scenario.kill(broker);
+                scenario.restart(broker);
+                scenario.runFor(3 * Scenario.SECOND_NS);
+            }
+            scenario.commit(5);
+            assertEquals(3, scenario.record().assignment().size());
+            var unused = scenario.client.client().setReplicationThrottle(10_000);
+            scenario.await(
+                    "the end of the move", () -> scenario.record().assignment().equals(target));
+            scenario.end();
+        }
+    }
 }

@@ -307,6 +307,7 @@ final class SimBroker {
                 .lanes(1 + (id + starts) % knobs.lanes())
                 .sessionTtl(knobs.sessionTtl())
                 .replicaLagMax(knobs.replicaLagMax())
+                .replicationThrottleBytes(knobs.throttleBytes())
                 .minIsr(knobs.minIsr())
                 .onCoordinationLoss(knobs.continues() ? OnCoordinationLoss.CONTINUE_ACKS_ALL : OnCoordinationLoss.STOP)
                 .segmentBytes(knobs.segmentBytes())

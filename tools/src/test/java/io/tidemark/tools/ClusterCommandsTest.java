@@ -399,4 +399,21 @@ class ClusterCommandsTest {
         assertTrue(run.err().contains(mentioned), run.describe());
         assertEquals("", run.out(), run.describe());
     }
+
+    @Test
+    void shouldSetShowAndClearTheThrottle() {
+        on("topic", "create", "orders");
+        on("topic", "reassign", "start", "orders", "--partition", "0", "--replicas", "1", "--throttle", "2M");
+        assertEquals(
+                List.of("throttle=2097152 bytes/s"),
+                on("topic", "reassign", "throttle").outLines());
+        assertEquals(
+                List.of("throttle=unlimited"),
+                on("topic", "reassign", "throttle", "unlimited").outLines());
+        assertTrue(on("topic", "reassign", "throttle", "--clear").out().startsWith("throttle=unset"));
+        for (String invalid : List.of("0", "fast", "99999999999G")) {
+            assertEquals(2, on("topic", "reassign", "throttle", invalid).exitCode(), invalid);
+        }
+        assertEquals(2, on("topic", "reassign", "throttle", "1M", "--clear").exitCode());
+    }
 }

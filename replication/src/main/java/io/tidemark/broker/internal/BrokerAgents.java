@@ -11,6 +11,7 @@ import io.tidemark.conductor.MaintenanceAgent;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.FetchConfig;
+import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
@@ -67,6 +68,7 @@ public final class BrokerAgents {
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         maintenance = new MaintenanceAgent(
                 threadName(config, "maintenance"), config.brokerId(), store, logConfig(config), seams.nanoClock());
+        ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
         conductor = new ConductorAgent(new ConductorContext(
                 threadName(config, "conductor"),
                 new ConductorContext.Identity(
@@ -89,7 +91,8 @@ public final class BrokerAgents {
                 seams.random(),
                 controllerSettings(config.controller()),
                 this::count,
-                monitor));
+                monitor,
+                throttle));
         maintenance.eachCycle(nowNs -> {
             conductor.checkLiveness(nowNs);
             this.coordination.renewWatches(nowNs);
@@ -113,7 +116,8 @@ public final class BrokerAgents {
                     conductor::image,
                     new LeaseRule(conductor.lease()::isValid, isContinuing),
                     counters,
-                    handoff)));
+                    handoff,
+                    throttle)));
         }
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));

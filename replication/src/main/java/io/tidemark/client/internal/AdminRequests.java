@@ -50,6 +50,10 @@ final class AdminRequests {
         return new AdminCommand(AdminOperation.DELETE_TOPIC.code(), timeoutMs, topic, settings, List.of());
     }
 
+    static AdminCommand throttle(Map<String, String> settings, int timeoutMs) {
+        return new AdminCommand(AdminOperation.REPLICATION_THROTTLE.code(), timeoutMs, "", settings, List.of());
+    }
+
     static AdminCommand alterTopic(String topic, Map<String, String> changes, int timeoutMs) {
         return new AdminCommand(AdminOperation.ALTER_TOPIC.code(), timeoutMs, topic, changes, List.of());
     }

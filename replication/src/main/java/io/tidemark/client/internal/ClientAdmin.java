@@ -11,10 +11,12 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
@@ -158,6 +160,34 @@ final class ClientAdmin implements Admin {
     @Override
     public List<PartitionOutcome> electUnclean(String topic) {
         return partitions("electing leaders uncleanly", AdminOperation.ELECT_UNCLEAN, whole(List.of(topic)));
+    }
+
+    @Override
+    public void setReplicationThrottle(long bytesPerSecond) {
+        if (bytesPerSecond < 1) {
+            throw new IllegalArgumentException("the throttle must be 1 or more: bytesPerSecond=" + bytesPerSecond
+                    + "; use clearReplicationThrottle to remove it");
+        }
+        throttle("setting", Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(bytesPerSecond)));
+    }
+
+    @Override
+    public void clearReplicationThrottle() {
+        throttle("clearing", Map.of(AdminSettings.THROTTLE_BYTES, ""));
+    }
+
+    @Override
+    public OptionalLong replicationThrottle() {
+        final String rate = throttle("reading", Map.of()).message();
+        return rate.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(rate));
+    }
+
+    private AdminReply throttle(String verb, Map<String, String> settings) {
+        return change(
+                verb + " the replication throttle",
+                AdminRequests.throttle(settings, brokerTimeoutMs()),
+                ErrorCode.NONE,
+                deadlineNs());
     }
 
     private static List<AdminCommand.Target> whole(List<String> topics) {

@@ -12,6 +12,7 @@ import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,11 @@ public final class SteppedClient {
 
     public CompletableFuture<AdminReply> reassign(String name, int partition, List<Integer> brokers) {
         return partitions(AdminOperation.REASSIGN, new AdminCommand.Target(name, partition, brokers));
+    }
+
+    public CompletableFuture<AdminReply> setReplicationThrottle(long bytesPerSecond) {
+        Map<String, String> settings = Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(bytesPerSecond));
+        return ask(AdminRequests.throttle(settings, timeoutMs()), ErrorCode.NONE);
     }
 
     public CompletableFuture<AdminReply> cancelReassignments(String name) {

@@ -21,13 +21,15 @@ final class ReassignCommand implements Runnable {
                 .addSubcommand(new ReassignPlanCommand(terminal))
                 .addSubcommand(new ReassignStartCommand(terminal))
                 .addSubcommand(new ReassignStatusCommand(terminal))
+                .addSubcommand(new ReassignThrottleCommand(terminal))
                 .addSubcommand(new ReassignCancelCommand(terminal));
     }
 
     @Override
     public void run() {
         if (spec != null) {
-            throw new ParameterException(spec.commandLine(), "missing command: plan, start, status or cancel");
+            throw new ParameterException(
+                    spec.commandLine(), "missing command: plan, start, status, throttle or cancel");
         }
     }
 }

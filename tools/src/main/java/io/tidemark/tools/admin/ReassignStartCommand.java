@@ -54,6 +54,13 @@ final class ReassignStartCommand implements Callable<Integer> {
     @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait up to this long for completion.")
     private double waitSeconds;
 
+    @Option(
+            names = "--throttle",
+            paramLabel = "RATE",
+            converter = ByteRate.class,
+            description = "First set the replication throttle, which stays until cleared: " + ByteRate.SYNTAX + ".")
+    private @Nullable Long throttle;
+
     ReassignStartCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -63,6 +70,12 @@ final class ReassignStartCommand implements Callable<Integer> {
         List<PartitionMove> moves = moves();
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
+            if (throttle != null) {
+                admin.setReplicationThrottle(throttle);
+                terminal.out()
+                        .println("throttle=" + ByteRate.format(throttle)
+                                + "; remove it afterwards with 'topic reassign throttle --clear'");
+            }
             List<PartitionOutcome> outcomes = admin.reassign(moves);
             int exitCode = ReassignPrinter.outcomes(terminal, "reassigning", outcomes);
             if (waitSeconds > 0 && !new ReassignWait(terminal, admin).await(moves, waitSeconds)) {

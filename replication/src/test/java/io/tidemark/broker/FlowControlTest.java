@@ -1,0 +1,94 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Acks;
+import io.tidemark.client.Admin;
+import io.tidemark.client.Client;
+import io.tidemark.client.PartitionMove;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Producer back pressure and the replication throttle on real brokers. */
+class FlowControlTest {
+    private static final String TOPIC = "orders";
+    private static final int RECORDS = 200;
+
+    @TempDir
+    Path root;
+
+    private static void send(Client client, Acks acks) {
+        try (Producer producer =
+                client.producer(ProducerConfig.builder().acks(acks).build())) {
+            byte[] value = new byte[50_000];
+            for (int i = 0; i < RECORDS; i++) {
+                var unused = producer.send(TOPIC, 0, null, value);
+            }
+            producer.flush();
+        }
+    }
+
+    private static long appended(Broker broker) {
+        return broker.counters().getOrDefault("records.appended", 0L);
+    }
+
+    @Test
+    void shouldReplicateEveryRecordOfAFlood() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Duration.ofSeconds(30));
+            cluster.startAll(2);
+            try (Client remote = Client.connect(cluster.addresses())) {
+                remote.admin().createTopic(TOPIC, 1, 2);
+                int leader = cluster.state(TOPIC, 0).leader().broker();
+                try (Client embedded = cluster.broker(leader).client()) {
+                    List.of(remote, embedded).parallelStream().forEach(client -> {
+                        send(client, Acks.NONE);
+                        send(client, Acks.LEADER);
+                    });
+                }
+                Cluster.await("replication", () -> appended(cluster.broker(3 - leader)) == 4 * RECORDS);
+                assertEquals(0, cluster.broker(leader).counters().get("isr.shrinks"));
+            }
+        }
+    }
+
+    @Test
+    void shouldKeepTheThrottleAcrossARestartUntilItIsCleared() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Duration.ofSeconds(30));
+            try (Client client = cluster.start(1).client()) {
+                client.admin().createTopic(TOPIC, 1, 1);
+                assertThrows(
+                        IllegalArgumentException.class, () -> client.admin().setReplicationThrottle(0));
+                client.admin().setReplicationThrottle(1);
+                send(client, Acks.ALL);
+            }
+            cluster.close(1);
+            cluster.start(2);
+            try (Client client = cluster.start(1).client()) {
+                Admin admin = client.admin();
+                assertEquals(OptionalLong.of(1), admin.replicationThrottle());
+                send(client, Acks.ALL);
+                assertTrue(admin.reassign(List.of(new PartitionMove(TOPIC, 0, List.of(2))))
+                        .get(0)
+                        .isMet());
+                Cluster.await("the first batch", () -> appended(cluster.broker(2)) > 0);
+                send(client, Acks.LEADER);
+                assertTrue(appended(cluster.broker(2)) < 10);
+
+                admin.clearReplicationThrottle();
+                Cluster.await(
+                        "the move", () -> cluster.state(TOPIC, 0).assignment().equals(List.of(2)));
+                assertEquals(OptionalLong.empty(), admin.replicationThrottle());
+            }
+        }
+    }
+}
