@@ -8,15 +8,18 @@ import org.apache.zookeeper.client.StaticHostProvider;
 
 /**
  * ZooKeeper's default host provider with the pause after each round reduced from 1 s to 100 ms. The client already
- * waits up to a second before each attempt, and a short TTL cannot afford more. Called on the client's threads.
+ * waits up to a second before each attempt, and a short TTL cannot afford more. For the same reason it skips
+ * servers whose names do not resolve promptly. Called on the client's threads.
  */
 final class QuickHostProvider implements HostProvider {
     private static final long PAUSE_MS_MAX = 100;
 
     private final HostProvider servers;
 
-    QuickHostProvider(ZkAddress address) {
-        servers = new StaticHostProvider(new ConnectStringParser(address.servers()).getServerAddresses());
+    QuickHostProvider(ZkAddress address, StaticHostProvider.Resolver resolver) {
+        servers = new StaticHostProvider(
+                new ConnectStringParser(address.servers()).getServerAddresses(),
+                address.serverCount() > 1 ? new BoundedResolver(resolver) : resolver);
     }
 
     @Override
@@ -26,7 +29,12 @@ final class QuickHostProvider implements HostProvider {
 
     @Override
     public InetSocketAddress next(long spinDelay) {
-        return servers.next(Math.min(spinDelay, PAUSE_MS_MAX));
+        long pauseMs = Math.min(spinDelay, PAUSE_MS_MAX);
+        InetSocketAddress next = servers.next(pauseMs);
+        for (int skipped = 1; skipped < size() && next.isUnresolved(); skipped++) {
+            next = servers.next(pauseMs);
+        }
+        return next;
     }
 
     @Override
@@ -36,6 +44,7 @@ final class QuickHostProvider implements HostProvider {
 
     @Override
     public boolean updateServerList(Collection<InetSocketAddress> serverAddresses, InetSocketAddress currentHost) {
-        return servers.updateServerList(serverAddresses, currentHost);
+        // The list never changes. True makes the client disconnect: see RevisionClient.moveToNextServer.
+        return true;
     }
 }

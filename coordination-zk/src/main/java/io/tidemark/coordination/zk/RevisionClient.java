@@ -1,8 +1,11 @@
 package io.tidemark.coordination.zk;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.jute.Record;
 import org.apache.zookeeper.AddWatchMode;
@@ -37,16 +40,44 @@ final class RevisionClient extends ZooKeeper {
     private static final List<Op> NO_OP = List.of(Op.check("/", ANY_VERSION));
 
     private final Executor loop;
+    private final AtomicLong replyCount = new AtomicLong();
 
     /** Starts connecting. The watcher runs on the client's threads, which are named after the calling thread. */
     RevisionClient(ZkAddress address, int timeoutMs, Watcher watcher, ZKClientConfig config, Executor loop)
             throws IOException {
-        super(address.servers(), timeoutMs, watcher, false, new QuickHostProvider(address), config);
+        super(
+                address.servers(),
+                timeoutMs,
+                watcher,
+                false,
+                new QuickHostProvider(address, InetAddress::getAllByName),
+                config);
         this.loop = loop;
     }
 
     long lastRevision() {
         return cnxn.getLastZxid();
+    }
+
+    long replyCount() {
+        return replyCount.get();
+    }
+
+    /** Requests a reply that passes through the leader but is not written to its log. */
+    void pingLeader() {
+        sync("/", (rc, at, context) -> replyCount.incrementAndGet(), null);
+    }
+
+    /** Closes the socket, after which the client resumes the session on the next server. May block. */
+    void moveToNextServer(ZkAddress address) {
+        try {
+            updateServerList(address.servers());
+        } catch (IOException failed) {
+            throw new UncheckedIOException(
+                    "cannot close the connection to ZooKeeper: servers=" + address.servers(), failed);
+        }
+        // The send thread notices the closed socket only when it has something to send.
+        pingLeader();
     }
 
     void multi(List<Op> ops, Consumer<Reply<List<OpResult>>> receiver) {
@@ -140,6 +171,7 @@ final class RevisionClient extends ZooKeeper {
     }
 
     private <R> void dispatch(R result, Consumer<R> receiver) {
+        replyCount.incrementAndGet();
         loop.execute(() -> receiver.accept(result));
     }
 }

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * because its deadline needs a known renewal time. Confined to the loop.
  */
 final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiter {
+    private static final long SILENCE_MS_MIN = 2_000;
+    /** Leaves another third of the TTL for reconnecting before a broker stops acknowledging. */
+    private static final int SILENCE_DIVISOR = 3;
+
     private final ZkContext context;
     private final LongConsumer onCommit;
     private final ZkCall<Session> call;
@@ -31,7 +35,8 @@ final class SessionOpening implements ZkHandle.Listener, ZkHandle.Waiter {
         this.onCommit = onCommit;
         this.call = call;
         this.onReleased = onReleased;
-        this.handle = new ZkHandle(context, Math.toIntExact(ttl.toMillis()), this);
+        Duration silenceLimit = Duration.ofMillis(Math.max(SILENCE_MS_MIN, ttl.toMillis() / SILENCE_DIVISOR));
+        this.handle = new ZkHandle(context, Math.toIntExact(ttl.toMillis()), silenceLimit, this);
     }
 
     void start() {

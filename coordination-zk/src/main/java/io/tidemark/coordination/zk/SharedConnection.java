@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class SharedConnection implements ZkHandle.Listener {
     private static final int TIMEOUT_MS_MIN = 4_000;
     private static final int TIMEOUT_MS_MAX = 40_000;
+    private static final Duration SILENCE_LIMIT = Duration.ofSeconds(3);
     /** The time after a rejection until a call or an open watch may reconnect. */
     private static final Duration REJECTION_BACKOFF = Duration.ofSeconds(5);
 
@@ -41,13 +42,21 @@ final class SharedConnection implements ZkHandle.Listener {
         ZkHandle open = handle;
         if (open == null) {
             // ZooKeeper's connect timeout is the session timeout divided by the number of servers.
-            long requestMs = context.config().connectTimeout().toMillis()
-                    * context.address().serverCount();
-            open = new ZkHandle(context, (int) Math.max(TIMEOUT_MS_MIN, Math.min(TIMEOUT_MS_MAX, requestMs)), this);
+            long requestMs = attemptTimeoutMs() * context.address().serverCount();
+            open = new ZkHandle(
+                    context, (int) Math.max(TIMEOUT_MS_MIN, Math.min(TIMEOUT_MS_MAX, requestMs)), SILENCE_LIMIT, this);
             handle = open;
             open.connect();
         }
         return open;
+    }
+
+    /** Leaves a call enough time for another server if the first is silent. */
+    private long attemptTimeoutMs() {
+        long connectMs = context.config().connectTimeout().toMillis();
+        return context.address().serverCount() == 1
+                ? connectMs
+                : Math.min(connectMs, context.config().operationTimeout().toMillis() / 2);
     }
 
     void ensureConnecting() {

@@ -79,6 +79,7 @@ final class ZkHandle {
     private final ZkContext context;
     private final int timeoutMs;
     private final Listener listener;
+    private final SilenceMonitor silence;
     private final Queue<Waiter> waiting = new ArrayDeque<>();
     private @Nullable RevisionClient client;
     private Link link = Link.DOWN;
@@ -90,7 +91,8 @@ final class ZkHandle {
     private ClientLoop.@Nullable Timer probeTimer;
     private long endRevision;
 
-    ZkHandle(ZkContext context, int timeoutMs, Listener listener) {
+    ZkHandle(ZkContext context, int timeoutMs, Duration silenceLimit, Listener listener) {
+        this.silence = new SilenceMonitor(context, silenceLimit);
         this.context = context;
         this.timeoutMs = timeoutMs;
         this.listener = listener;
@@ -245,6 +247,7 @@ final class ZkHandle {
             return;
         }
         link = Link.UP;
+        silence.start(connected);
         endProbe();
         listener.onUp(connected);
         for (int i = waiting.size(); i > 0 && link == Link.UP; i--) {
@@ -258,6 +261,7 @@ final class ZkHandle {
     private void down() {
         if (link == Link.UP) {
             link = Link.DOWN;
+            silence.stop();
             listener.onDown();
         }
     }
@@ -353,6 +357,7 @@ final class ZkHandle {
             return;
         }
         link = Link.CLOSED;
+        silence.stop();
         rejectAll(context.calls().closedException("wait for ZooKeeper"));
         if (open == null || before == Link.EXPIRED || before == Link.REJECTED) {
             confirmed.accept(null);

@@ -229,8 +229,26 @@ final class ZkTransactions {
                 CreateMode mode = context.paths().isChroot(path) ? CreateMode.PERSISTENT : CreateMode.CONTAINER;
                 ZkAcl acl = context.security().acl();
                 List<ACL> list = context.paths().isAboveChroot(path) ? acl.above() : acl.directory();
-                client.createDirectory(path, list, mode, code -> replies.arrived(path, code));
+                client.createDirectory(path, list, mode, code -> {
+                    if (code == Code.NOAUTH && context.paths().isChroot(path)) {
+                        inspectDeniedChroot(client, path, replies);
+                    } else {
+                        replies.arrived(path, code);
+                    }
+                });
             }
+        }
+
+        /** ZooKeeper checks the parent's ACL first, so it denies creating a node that the operator has provided. */
+        private void inspectDeniedChroot(RevisionClient client, String path, DirectoryReplies replies) {
+            client.read(path, reply -> {
+                Code code = switch (reply.code()) {
+                    case OK, NOAUTH -> Code.NODEEXISTS;
+                    case NONODE -> Code.NOAUTH;
+                    default -> reply.code();
+                };
+                replies.arrived(path, code);
+            });
         }
 
         private void directoriesCreated(RevisionClient client, String path, Code code) {

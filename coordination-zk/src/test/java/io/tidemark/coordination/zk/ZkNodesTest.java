@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
@@ -76,6 +77,27 @@ class ZkNodesTest {
 
     private TxnResult.Committed committed(Txn txn) {
         return assertInstanceOf(TxnResult.Committed.class, Await.value(client.commit(txn)));
+    }
+
+    @Test
+    void shouldUseAnExistingChrootBelowNodesThatItCannotWrite() throws Exception {
+        raw.addAuthInfo("digest", "operator:secret".getBytes(StandardCharsets.UTF_8));
+        raw.create("/x", null, Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
+        raw.create("/x/y", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        raw.setACL("/", Ids.CREATOR_ALL_ACL, -1);
+        committed(create("/a/b"));
+        assertTrue(
+                Await.value(client.get(Key.of("/a/b"), ReadMode.LINEARIZABLE)).isPresent());
+    }
+
+    @Test
+    void shouldCreateTheChrootOnlyBelowAWritableNode() throws Exception {
+        raw.create("/x", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        raw.setACL("/", Ids.READ_ACL_UNSAFE, -1);
+        committed(create("/a/b"));
+        try (Coordination other = Coordinations.open(server.uri("/missing"), CoordinationConfig.defaults())) {
+            Await.failure(AccessDeniedException.class, other.commit(create("/a/b")));
+        }
     }
 
     // Entries hold the bytes as they are; directories and the chroot hold none.

@@ -1,0 +1,41 @@
+package io.tidemark.coordination.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.coordination.Await;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class QuickHostProviderTest {
+    @Test
+    void shouldSkipAServerUntilItsNameResolves() {
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        AtomicInteger slowLookups = new AtomicInteger();
+        QuickHostProvider provider =
+                new QuickHostProvider(ZkAddress.parse(URI.create("zk://slow:1,app_zk_2:2")), host -> {
+                    if (host.equals("slow")) {
+                        slowLookups.incrementAndGet();
+                        released.join();
+                    }
+                    return new InetAddress[] {InetAddress.getLoopbackAddress()};
+                });
+        for (int round = 0; round < 3; round++) {
+            awaitServer(provider, 2);
+        }
+        Await.until(() -> "the slow lookup to start", () -> slowLookups.get() > 0);
+        assertEquals(1, slowLookups.get());
+        released.complete(true);
+        awaitServer(provider, 1);
+    }
+
+    private static void awaitServer(QuickHostProvider provider, int port) {
+        InetSocketAddress expected = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+        Await.until(() -> "the server " + expected, () -> provider.next(0).equals(expected));
+    }
+}
