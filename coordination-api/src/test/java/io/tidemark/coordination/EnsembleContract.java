@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -58,7 +59,7 @@ public abstract class EnsembleContract {
         fixture().close();
     }
 
-    private EnsembleFixture fixture() {
+    protected final EnsembleFixture fixture() {
         return Objects.requireNonNull(opened, "the service is there while a test runs");
     }
 
@@ -68,7 +69,7 @@ public abstract class EnsembleContract {
                 .operationTimeout(Duration.ofSeconds(5));
     }
 
-    private Coordination openClient() {
+    protected final Coordination openClient() {
         Coordination client = fixture().openClient("/case-" + cases, config());
         clients.add(client);
         return client;
@@ -108,7 +109,7 @@ public abstract class EnsembleContract {
         return onceReachable(() -> client.get(Key.of(path), ReadMode.LINEARIZABLE));
     }
 
-    private static Session openSession(Coordination client, Duration ttl) {
+    protected static Session openSession(Coordination client, Duration ttl) {
         return onceReachable(() -> client.openSession(ttl));
     }
 
@@ -227,6 +228,37 @@ public abstract class EnsembleContract {
         }
         assertTrue(session.isValid(Duration.ZERO));
         assertTrue(get(client, "/mine").orElseThrow().isOwnedBy(session));
+    }
+
+    // The member keeps its connections open. No request of the client times out, and its watch must move regardless.
+    @Test
+    void shouldLeaveASilentMember() {
+        Coordination writer = openClient();
+        Coordination client = fixture()
+                .openClient(
+                        "/case-" + cases,
+                        CoordinationConfig.builder()
+                                .connectTimeout(Duration.ofMinutes(5))
+                                .operationTimeout(Duration.ofMinutes(5)));
+        clients.add(client);
+        fixture().cutOff(client, 1);
+        fixture().cutOff(client, 2);
+        Session session = openSession(client, Duration.ofSeconds(15));
+        WatchView view = new WatchView();
+        Await.done(client.watch(Key.of("/w"), view).ready());
+        List<Session.State> states = new CopyOnWriteArrayList<>();
+        session.addListener((changed, state) -> states.add(state));
+        fixture().heal(client);
+        fixture().proxies(client).get(0).partition();
+        put(writer, "/w/after");
+        CompletionStage<Optional<Entry>> inFlight = client.get(Key.of("/w/after"), ReadMode.LINEARIZABLE);
+        Await.until(() -> "the session to move: " + states, () -> {
+            assertTrue(session.isValid(session.ttl().dividedBy(3)), "a broker would have stopped acknowledging");
+            return states.contains(Session.State.SUSPENDED) && session.state() == Session.State.CONNECTED;
+        });
+        Await.until(() -> "the watch to move", () -> view.values().containsKey("/w/after"));
+        assertTrue(Await.value(inFlight).isPresent());
+        createEphemeral(client, "/mine", session);
     }
 
     // Cases 53 and 58, CO-11: the elected client is partitioned while the service's leader crashes.

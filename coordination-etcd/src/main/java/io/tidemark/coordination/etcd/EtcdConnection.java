@@ -1,19 +1,7 @@
 package io.tidemark.coordination.etcd;
 
-import io.etcd.jetcd.api.AuthGrpc;
-import io.etcd.jetcd.api.AuthenticateRequest;
-import io.etcd.jetcd.api.AuthenticateResponse;
-import io.etcd.jetcd.api.KVGrpc;
-import io.etcd.jetcd.api.RangeRequest;
-import io.etcd.jetcd.api.RangeResponse;
-import io.grpc.MethodDescriptor;
-import io.grpc.Status;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
-import io.tidemark.coordination.Credentials;
-import io.tidemark.coordination.Key;
-import io.tidemark.coordination.spi.ClientLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -21,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client's connection to one member, with failover to the next. It is up once the member has authenticated the client
- * and served a quorum read. Each attempt uses a new channel, because gRPC backs off for up to two minutes. Confined to
- * the loop.
+ * and served a quorum read. With several members the read is repeated as a health check. A member that fails the
+ * check stays in use until another passes it, so a cluster that is slow as a whole causes no failover. Confined to the
+ * loop.
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>when</th></tr>
@@ -36,25 +24,27 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>TRYING</td><td>TRYING</td><td>it did not; the next member is tried, with exponential backoff</td></tr>
  * <tr><td>TRYING</td><td>IDLE</td><td>access was denied; waiting operations fail</td></tr>
  * <tr><td>UP</td><td>TRYING</td><td>the connection broke, the member lost its quorum, or a request timed out</td></tr>
+ * <tr><td>UP</td><td>UP</td><td>the member stopped replying and another one replied</td></tr>
  * <tr><td>any</td><td>CLOSED</td><td>the client is closed</td></tr>
  * </table>
  */
 final class EtcdConnection {
-    private static final long PAUSE_NS_MIN = 20_000_000L;
-    private static final long PAUSE_NS_MAX = 500_000_000L;
+    private static final long CHECK_INTERVAL_NS = 500_000_000L;
+    /** The number of intervals without a successful check after which other members are tried. */
+    private static final int CHECKS_MISSED_MAX = 2;
+    /** How long requests in flight may still complete on a replaced member. */
+    private static final long DRAIN_NS = 1_000_000_000L;
     /** A connection that lasts this long resets the backoff. */
     private static final long LASTING_NS = 5_000_000_000L;
 
     private final EtcdContext context;
-    private final EtcdNetwork network;
-    private final EtcdTls tls;
+    private final MemberSearch search;
     private final Queue<Waiter> waiting = new ArrayDeque<>();
     private final Set<Listener> listeners = new LinkedHashSet<>();
     private State state = State.IDLE;
     private @Nullable EtcdChannel channel;
-    private ClientLoop.@Nullable Timer timer;
-    private int nextMember;
-    private long pauseNs;
+    private @Nullable EtcdChannel draining;
+    private int checksMissed;
     private long upSinceNs;
 
     private enum State {
@@ -85,8 +75,12 @@ final class EtcdConnection {
 
     EtcdConnection(EtcdContext context, EtcdNetwork network) {
         this.context = context;
-        this.network = network;
-        this.tls = new EtcdTls(context.config().tls());
+        EtcdTls tls = new EtcdTls(context.config().tls());
+        this.search = new MemberSearch(
+                context,
+                member -> new EtcdChannel(network.channel(member, tls.context().orElse(null)), context, member),
+                this::up,
+                this::denied);
     }
 
     /** Adds a listener and notifies it immediately if the connection is up; otherwise starts connecting. */
@@ -107,7 +101,7 @@ final class EtcdConnection {
     void ensureConnecting() {
         if (state == State.IDLE) {
             state = State.TRYING;
-            attempt();
+            search.start();
         }
     }
 
@@ -132,97 +126,11 @@ final class EtcdConnection {
         return context.address().servers();
     }
 
-    private void attempt() {
-        List<EtcdAddress.Member> members = context.address().members();
-        EtcdAddress.Member member = members.get(nextMember % members.size());
-        nextMember = (nextMember + 1) % members.size();
-        Optional<SslContext> encryption;
-        try {
-            encryption = tls.context();
-        } catch (CoordinationException unusable) {
-            denied(unusable);
-            return;
-        }
-        EtcdChannel tried = new EtcdChannel(network.channel(member, encryption.orElse(null)), context.loop(), member);
-        channel = tried;
-        authenticate(tried);
-    }
-
-    private void authenticate(EtcdChannel tried) {
-        Optional<Credentials> credentials = context.config().credentials();
-        if (credentials.isEmpty()) {
-            probe(tried);
-            return;
-        }
-        AuthenticateRequest request;
-        try {
-            request = EtcdTls.authentication(credentials.get());
-        } catch (CoordinationException unusable) {
-            denied(unusable);
-            return;
-        }
-        call(tried, AuthGrpc.getAuthenticateMethod(), request, reply -> {
-            AuthenticateResponse response = reply.value();
-            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
-                tried.token(response.getToken());
-                probe(tried);
-            } else if (EtcdErrors.isAuthOff(reply.status())) {
-                probe(tried);
-            } else {
-                failed(reply.status(), "authenticate");
-            }
-        });
-    }
-
-    private void probe(EtcdChannel tried) {
-        KeyRange all = context.keys().below(Key.ROOT);
-        RangeRequest request =
-                RangeRequest.newBuilder().setKey(all.from()).setCountOnly(true).build();
-        call(tried, KVGrpc.getRangeMethod(), request, reply -> {
-            RangeResponse response = reply.value();
-            if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
-                context.observeRevision(response.getHeader().getRevision());
-                up(tried);
-            } else if (reply.status().getCode() == Status.Code.PERMISSION_DENIED) {
-                // The user may be authorized for only some keys, so let each call succeed or fail individually.
-                up(tried);
-            } else {
-                failed(reply.status(), "connect");
-            }
-        });
-    }
-
-    /** Sends a request for a connection attempt, ignoring the reply if that attempt has ended. */
-    private <Q, R> void call(
-            EtcdChannel tried, MethodDescriptor<Q, R> method, Q request, Consumer<EtcdReply<R>> onReply) {
-        long timeoutNs = context.config().connectTimeout().toNanos();
-        tried.call(method, request, timeoutNs, reply -> {
-            if (channel == tried && state == State.TRYING) {
-                onReply.accept(reply);
-            }
-        });
-    }
-
-    private void failed(Status status, String what) {
-        if (EtcdErrors.isDenied(status)) {
-            denied(EtcdErrors.denied(status, what, servers()));
-        } else {
-            dropChannel();
-            retry();
-        }
-    }
-
-    private void retry() {
-        pauseNs = Math.max(PAUSE_NS_MIN, Math.min(PAUSE_NS_MAX, pauseNs * 2));
-        timer = context.loop().scheduleNs(pauseNs, () -> {
-            if (state == State.TRYING) {
-                attempt();
-            }
-        });
-    }
-
     private void denied(CoordinationException cause) {
-        dropChannel();
+        if (state == State.UP) {
+            // The current member may still recover.
+            return;
+        }
         state = State.IDLE;
         rejectWaiting(cause);
         for (Listener listener : List.copyOf(listeners)) {
@@ -247,7 +155,19 @@ final class EtcdConnection {
     }
 
     private void up(EtcdChannel tried) {
+        EtcdChannel replaced = channel;
+        if (replaced != null) {
+            closeDraining();
+            draining = replaced;
+            context.loop().scheduleNs(DRAIN_NS, replaced::close);
+            down(replaced, "it stopped replying");
+        }
+        channel = tried;
         state = State.UP;
+        checksMissed = 0;
+        if (hasAlternative()) {
+            context.loop().scheduleNs(CHECK_INTERVAL_NS, () -> check(tried));
+        }
         upSinceNs = context.nowNs();
         tried.whenLost(() -> lost(tried, "the connection broke"));
         for (Listener listener : List.copyOf(listeners)) {
@@ -265,17 +185,53 @@ final class EtcdConnection {
         }
     }
 
+    private void check(EtcdChannel checked) {
+        if (channel != checked) {
+            return;
+        }
+        if (checksMissed >= CHECKS_MISSED_MAX) {
+            tryOtherMembers();
+        }
+        checksMissed++;
+        checked.probe(status -> {
+            if (channel == checked && (status.isOk() || EtcdErrors.isDenied(status))) {
+                checksMissed = 0;
+                search.stop();
+            }
+        });
+        context.loop().scheduleNs(CHECK_INTERVAL_NS, () -> check(checked));
+    }
+
+    /** Moves to another member if one replies before the current member does. */
+    void tryOtherMembers() {
+        if (state == State.UP && hasAlternative()) {
+            search.resetBackoff();
+            search.start();
+        }
+    }
+
+    private void closeDraining() {
+        if (draining != null) {
+            draining.close();
+            draining = null;
+        }
+    }
+
     /** Fails over to the next member, unless the failed channel has already been replaced. */
     void lost(EtcdChannel failed, String why) {
         if (channel != failed || state != State.UP) {
             return;
         }
-        state = State.TRYING;
         dropChannel();
         if (context.nowNs() - upSinceNs > LASTING_NS) {
-            pauseNs = 0;
+            search.resetBackoff();
         }
-        retry();
+        search.start();
+        down(failed, why);
+    }
+
+    private void down(EtcdChannel failed, String why) {
+        state = State.TRYING;
         ConnectionLostException cause = new ConnectionLostException("etcd is unreachable: member=" + failed.member()
                 + ", reason=" + why + ", servers=" + servers() + "; retrying");
         for (Listener listener : List.copyOf(listeners)) {
@@ -294,25 +250,21 @@ final class EtcdConnection {
         return state == State.UP ? Optional.ofNullable(channel) : Optional.empty();
     }
 
-    boolean hasAlternative() {
+    private boolean hasAlternative() {
         return context.address().members().size() > 1;
     }
 
     /** Stops connecting and fails the waiting operations, unless the connection is up. */
     void stopConnecting() {
         if (state != State.UP) {
-            state = State.CLOSED;
-            dropChannel();
-            rejectWaiting(closedException());
+            close();
         }
     }
 
     void close() {
         state = State.CLOSED;
-        ClientLoop.Timer pending = timer;
-        if (pending != null) {
-            pending.cancel();
-        }
+        search.stop();
+        closeDraining();
         dropChannel();
         rejectWaiting(closedException());
     }

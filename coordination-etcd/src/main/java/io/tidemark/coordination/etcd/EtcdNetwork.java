@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.spi.SystemSeam;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +33,7 @@ final class EtcdNetwork {
 
     ManagedChannel channel(EtcdAddress.Member member, @Nullable SslContext tls) {
         long connectMs = config.connectTimeout().toMillis();
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(member.plainHost(), member.port())
+        NettyChannelBuilder builder = builderFor(member)
                 .eventLoopGroup(group())
                 .channelType(NioSocketChannel.class)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(connectMs))
@@ -45,6 +46,17 @@ final class EtcdNetwork {
         return tls == null
                 ? builder.usePlaintext().build()
                 : builder.sslContext(tls).build();
+    }
+
+    // The replacement for nameResolverFactory is a JVM-wide registry, which belongs to the host application.
+    @SuppressWarnings("deprecation")
+    private static NettyChannelBuilder builderFor(EtcdAddress.Member member) {
+        if (URI.create("//" + member).getHost() != null) {
+            return NettyChannelBuilder.forAddress(member.plainHost(), member.port());
+        }
+        LenientResolver resolver = new LenientResolver(member);
+        return NettyChannelBuilder.forTarget(resolver.getDefaultScheme() + ":///" + member)
+                .nameResolverFactory(resolver);
     }
 
     private EventLoopGroup group() {

@@ -13,15 +13,18 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session backed by a lease, renewed three times per TTL. The local deadline counts from the send time of the last
+ * A session backed by a lease, renewed 12 times per TTL. The local deadline counts from the send time of the last
  * confirmed renewal, whereas etcd counts from receipt and restarts the TTL on a leader change. The lease can therefore
  * outlive the session, but never the reverse.
  *
  * <p>The user-facing methods are thread-safe; the rest is confined to the loop.
  */
 final class EtcdSession extends RemoteSession implements EtcdConnection.Listener {
-    private static final int RENEWALS_PER_TTL = 3;
-    private static final int UNCONFIRMED_MAX = 2;
+    /** A renewal forwarded to a silent leader hangs, so another must follow soon after the election. */
+    private static final int RENEWALS_PER_TTL = 12;
+
+    private static final int UNCONFIRMED_TO_MOVE = RENEWALS_PER_TTL / 4;
+    private static final int UNCONFIRMED_TO_SUSPEND = RENEWALS_PER_TTL / 2;
 
     private final EtcdContext context;
     private final EtcdConnection connection;
@@ -29,6 +32,7 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
     private final long intervalNs;
     private boolean goneAtServer;
     private int unconfirmed;
+    private long confirmations;
 
     EtcdSession(
             long id, Duration ttl, long sentNs, EtcdContext context, EtcdConnection connection, Runnable onReleased) {
@@ -51,11 +55,11 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
         }
         // After access is denied, the connection is retried only on demand.
         connection.ensureConnecting();
-        if (unconfirmed >= UNCONFIRMED_MAX) {
+        if (unconfirmed >= UNCONFIRMED_TO_MOVE) {
+            connection.tryOtherMembers();
+        }
+        if (unconfirmed >= UNCONFIRMED_TO_SUSPEND) {
             suspended();
-            if (connection.hasAlternative()) {
-                connection.onNoReply();
-            }
         }
         connection.ifUp().ifPresent(this::renew);
         context.loop().scheduleNs(intervalNs, this::tick);
@@ -66,6 +70,7 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
         LeaseKeepAliveRequest request =
                 LeaseKeepAliveRequest.newBuilder().setID(id()).build();
         unconfirmed++;
+        long confirmationsBefore = confirmations;
         channel.call(LeaseGrpc.getLeaseKeepAliveMethod(), request, ttl().toNanos(), reply -> {
             LeaseKeepAliveResponse response = reply.value();
             if (isStopped()) {
@@ -73,6 +78,7 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
             }
             if (reply.outcome() == EtcdReply.Outcome.OK && response != null) {
                 unconfirmed = 0;
+                confirmations++;
                 if (response.getTTL() > 0) {
                     renewed(sentNs);
                 } else {
@@ -80,7 +86,8 @@ final class EtcdSession extends RemoteSession implements EtcdConnection.Listener
                 }
             } else if (EtcdErrors.isLeaseGone(reply.status())) {
                 expiredAtServer();
-            } else {
+            } else if (confirmations == confirmationsBefore) {
+                // A failure says nothing about the member if another renewal has succeeded since.
                 connection.lost(channel, EtcdErrors.describe(reply.status()));
             }
         });

@@ -123,12 +123,10 @@ final class EtcdWatch implements EtcdConnection.Listener {
 
     private void received(EtcdChannel channel, WatchResponse response) {
         if (response.getCanceled()) {
-            Status status = response.getCancelReason().contains("permission denied")
-                    ? Status.PERMISSION_DENIED
-                    : Status.ABORTED;
+            // etcd 3.4 reports an expired token as "permission denied". The next snapshot detects a real denial.
             failed(
                     channel,
-                    status.withDescription("the member ended the watch: reason=" + response.getCancelReason()
+                    Status.ABORTED.withDescription("the member ended the watch: reason=" + response.getCancelReason()
                             + ", compactedRevision=" + response.getCompactRevision()));
             return;
         }

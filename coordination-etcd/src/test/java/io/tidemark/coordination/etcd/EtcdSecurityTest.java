@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,6 +99,24 @@ class EtcdSecurityTest {
             Await.done(session.closeAsync());
             assertTrue(Await.value(client.get(Key.of("/mine"), ReadMode.LINEARIZABLE))
                     .isEmpty());
+        }
+    }
+
+    @Test
+    void shouldRenewItsTokenWithoutFailingRequests() {
+        try (EtcdServer server = startWithUsers();
+                Coordination client = Coordinations.open(server.uri("/test"), user("member", PASSWORD))) {
+            Session session = Await.value(client.openSession(Duration.ofSeconds(60)));
+            Await.value(client.commit(
+                    Txn.builder().createEphemeral(KEY, VALUE, session).build()));
+            server.invalidateTokens();
+            List<CompletionStage<TxnResult>> writes = IntStream.range(0, 50)
+                    .mapToObj(i -> client.commit(create(Key.of("/k" + i))))
+                    .toList();
+            writes.forEach(write -> assertTrue(Await.value(write).isCommitted()));
+            server.invalidateTokens();
+            Await.done(session.closeAsync());
+            assertTrue(Await.value(client.get(KEY, ReadMode.LINEARIZABLE)).isEmpty());
         }
     }
 

@@ -287,6 +287,12 @@ final class EtcdServer extends ServiceMember {
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
 
+    /** Discards all tokens, as their expiry does, and keeps the connections open. */
+    void invalidateTokens() {
+        disableUsers();
+        AuthGrpc.newBlockingStub(admin()).authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
     /** Ends {@link #enableUsers}. The users stay. */
     void disableUsers() {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(admin()).withWaitForReady();
