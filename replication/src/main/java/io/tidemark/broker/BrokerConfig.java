@@ -413,7 +413,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
         /**
          * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default one
-         * per 64 KiB of heap. Key: {@code max.connections}.
+         * per 64 KiB of heap, and at most a quarter of the limit on open files. Key: {@code max.connections}.
          */
         public Builder connectionsMax(int value) {
             return set(BrokerSetting.CONNECTIONS_MAX, value);

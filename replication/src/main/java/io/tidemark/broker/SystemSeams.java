@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.transport.ConnectionQuota;
 import io.tidemark.transport.InboundLimits;
@@ -61,10 +62,10 @@ final class SystemSeams {
                 FetchConfig.defaults());
     }
 
-    /** Returns the default limit on client connections, which leaves heap for logs and the host. */
+    /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */
     static int connectionsByProcess() {
         long byHeap = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
-        return (int) Math.min(Integer.MAX_VALUE, byHeap);
+        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, SystemFileSystem.openFilesMax() / 4));
     }
 
     static long requestMemoryByHeap() {
