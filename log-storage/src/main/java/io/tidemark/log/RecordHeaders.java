@@ -83,6 +83,19 @@ public final class RecordHeaders {
         return end(at, valueLength);
     }
 
+    /**
+     * Returns an independent copy.
+     *
+     * @return a new list with the same headers
+     */
+    public RecordHeaders copy() {
+        final RecordHeaders copy = new RecordHeaders();
+        copy.bytes.putBytes(0, bytes, 0, length);
+        copy.length = length;
+        copy.count = count;
+        return copy;
+    }
+
     private int begin(int keyLength, int valueLength) {
         final long after = length + 2L * Varint.INT_BYTES_MAX + keyLength + Math.max(valueLength, 0);
         if (after > BYTES_MAX) {

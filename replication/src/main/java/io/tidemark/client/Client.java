@@ -38,7 +38,7 @@ public interface Client extends AutoCloseable {
      * broker of another cluster, and names such an address in its log and in the exceptions of calls that time out.
      *
      * @param target comma-separated {@code host:port} bootstrap addresses, of which one must be reachable; or the URI
-     *     of the coordination service, from which the addresses are read once
+     *     of the coordination service, from which the addresses are read now and whenever no broker replies
      * @param config the client configuration
      * @return the client, to be closed by the caller
      * @throws BrokersUnreachableException if no broker replies within {@link ClientConfig#connectTimeout()}

@@ -50,6 +50,11 @@ final class AdminCall extends Call<AdminReply> {
     }
 
     @Override
+    public boolean hasMovedFrom(HostPort address) {
+        return metadata.view().isElsewhere(metadata.view().cluster().controller(), address);
+    }
+
+    @Override
     void encode(MessageWriter writer, long correlationId) {
         unresolved.incrementAndGet();
         command.encode(writer, correlationId);

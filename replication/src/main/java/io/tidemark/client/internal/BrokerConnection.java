@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * A close, rejection or malformed reply fails all requests and returns it to IDLE, where it backs off.
  */
 final class BrokerConnection implements ConnectionHandler {
+    /** A reply that is this late makes the client check whether another broker has taken over. */
+    static final long OVERDUE_NS = 250_000_000L;
+
     private static final Logger LOG = LoggerFactory.getLogger(BrokerConnection.class);
     private static final long PAUSE_MIN_NS = 20_000_000L;
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
@@ -38,7 +41,7 @@ final class BrokerConnection implements ConnectionHandler {
         READY
     }
 
-    private record Waiting(ReplyHandler handler, long deadlineNs) {}
+    private record Waiting(ReplyHandler handler, long overdueAtNs, long deadlineNs) {}
 
     private final HostPort address;
     private final int lane;
@@ -57,6 +60,7 @@ final class BrokerConnection implements ConnectionHandler {
     private int peerVersion;
     private boolean paused;
     private boolean dirty;
+    private boolean silent;
     private String lastFailure = "not tried yet";
 
     /** {@code connectTimeoutNs} covers both connecting and the handshake. */
@@ -147,7 +151,9 @@ final class BrokerConnection implements ConnectionHandler {
     private void sent(long correlationId, long deadlineNs, @Nullable ReplyHandler handler) {
         dirty = true;
         if (handler != null) {
-            waiting.put(correlationId, new Waiting(handler, deadlineNs));
+            waiting.put(
+                    correlationId,
+                    new Waiting(handler, Deadlines.after(nowNs, handler.expectedWaitNs() + OVERDUE_NS), deadlineNs));
         }
     }
 
@@ -176,6 +182,33 @@ final class BrokerConnection implements ConnectionHandler {
         }
     }
 
+    /** Whether a request that needs no waiting was overdue at the last check, and no reply has arrived since. */
+    boolean isSilent() {
+        return silent;
+    }
+
+    /**
+     * Fails the overdue requests that now belong to another broker, and returns whether any was overdue. The connection
+     * stays open, because its other requests may still succeed.
+     */
+    boolean checkOverdue(long now) {
+        boolean overdue = false;
+        final var requests = waiting.values().iterator();
+        while (requests.hasNext()) {
+            final Waiting request = requests.next();
+            if (Deadlines.passed(now, request.overdueAtNs)) {
+                overdue = true;
+                silent |= request.handler.expectedWaitNs() == 0;
+                if (request.handler.hasMovedFrom(address)) {
+                    requests.remove();
+                    request.handler.onLost("no reply, and another broker has taken over: broker=" + address);
+                }
+            }
+        }
+        silent &= overdue;
+        return overdue;
+    }
+
     /** Closes the connection and fails its requests. */
     void drop(String reason) {
         final Connection current = connection;
@@ -188,6 +221,7 @@ final class BrokerConnection implements ConnectionHandler {
     private void lost(String reason) {
         connection = null;
         state = State.IDLE;
+        silent = false;
         dirty = false;
         lastFailure = reason;
         paused = true;
@@ -228,6 +262,7 @@ final class BrokerConnection implements ConnectionHandler {
             throw new WireFormatException("reply without correlation id: templateId=" + frame.templateId()
                     + ", field=correlationId, headerLength=" + frame.headerLength());
         }
+        silent = false;
         final Waiting request = waiting.remove(
                 frame.buffer().getLong(frame.headerIndex() + CORRELATION_ID_INDEX, FrameDescriptor.BYTE_ORDER));
         if (request != null) {

@@ -19,7 +19,7 @@ final class BrokerConnections {
     private static final long BOOTSTRAP_DELAY_NS = 500_000_000L;
 
     private final Map<Target, BrokerConnection> connections = new LinkedHashMap<>();
-    private final List<HostPort> bootstrap;
+    private List<HostPort> bootstrap;
     private final Transport transport;
     private final long connectTimeoutNs;
     private final ClusterBinding cluster;
@@ -67,7 +67,7 @@ final class BrokerConnections {
 
     /**
      * Returns a ready connection or null, and starts connecting the others. Rotates over the known brokers so that a
-     * stale or slow one is not queried repeatedly.
+     * stale or slow one is not queried repeatedly, and avoids silent ones.
      */
     @Nullable
     BrokerConnection any(MetadataSnapshot view, long nowNs) {
@@ -85,7 +85,7 @@ final class BrokerConnections {
         BrokerConnection ready = null;
         for (int i = 0; i < candidates.size(); i++) {
             final BrokerConnection connection = connection(candidates.get(Math.floorMod(turn + i, candidates.size())));
-            if (connection.readyOrConnect(nowNs) && ready == null) {
+            if (connection.readyOrConnect(nowNs) && (ready == null || (ready.isSilent() && !connection.isSilent()))) {
                 ready = connection;
             }
         }
@@ -113,6 +113,19 @@ final class BrokerConnections {
 
     void checkDeadlines(long nowNs) {
         connections.values().forEach(connection -> connection.checkDeadlines(nowNs));
+    }
+
+    /** Redirects overdue requests where possible, and returns whether there were any. */
+    boolean checkOverdue(long nowNs) {
+        boolean overdue = false;
+        for (BrokerConnection connection : connections.values()) {
+            overdue |= connection.checkOverdue(nowNs);
+        }
+        return overdue;
+    }
+
+    void replaceBootstrap(List<HostPort> addresses) {
+        bootstrap = addresses;
     }
 
     void dropAll(String reason) {

@@ -5,6 +5,8 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,7 @@ abstract class Call<T> implements ReplyHandler {
     private final MessageReader reader = new MessageReader();
     private String lastFailure = "no broker was available";
     private ErrorCode lastCode = ErrorCode.REQUEST_TIMED_OUT;
-    private boolean asked;
+    private final List<BrokerConnection> asked = new ArrayList<>();
     private boolean outcomeUnknown;
     private boolean pausing;
     private long askAtNs;
@@ -39,6 +41,11 @@ abstract class Call<T> implements ReplyHandler {
     /** Returns the lowest schema version of a broker that understands the request and all the fields it relies on. */
     int sinceVersion() {
         return 0;
+    }
+
+    /** Returns whether an overdue request may go to further brokers too. The first reply counts. */
+    boolean mayAskSeveral() {
+        return false;
     }
 
     abstract void encode(MessageWriter writer, long correlationId);
@@ -90,14 +97,17 @@ abstract class Call<T> implements ReplyHandler {
         }
         if (pausing) {
             pausing = false;
-            asked = false;
+            asked.clear();
             askAtNs = Deadlines.after(nowNs, PAUSE_NS);
             return false;
         }
-        if (asked || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {
+        if ((!asked.isEmpty() && !mayAskSeveral()) || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {
             return false;
         }
         final BrokerConnection connection = target(view, connections, nowNs);
+        if (asked.contains(connection)) {
+            return false;
+        }
         if (connection != null && connection.readyOrConnect(nowNs)) {
             if (connection.peerVersion() < sinceVersion()) {
                 fail(new TidemarkException(
@@ -107,7 +117,8 @@ abstract class Call<T> implements ReplyHandler {
                         null));
                 return true;
             }
-            asked = true;
+            asked.add(connection);
+            askAtNs = Deadlines.after(nowNs, BrokerConnection.OVERDUE_NS);
             final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);
             connection.request(correlationId, writer, deadlineNs, this);

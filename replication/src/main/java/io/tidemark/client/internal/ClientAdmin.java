@@ -74,7 +74,7 @@ final class ClientAdmin implements Admin {
         }
         // Wait for the metadata, so that the caller can use the topic immediately.
         try {
-            context.agent().awaitTopic(topic.name(), Deadlines.left(nowNs(), deadlineNs));
+            context.agent().awaitFreshTopic(topic.name(), 0, Deadlines.left(nowNs(), deadlineNs));
         } catch (TidemarkException failure) {
             throw isCreated ? failure.withUnknownOutcome() : failure;
         }
@@ -92,11 +92,18 @@ final class ClientAdmin implements Admin {
             throw new IllegalArgumentException("total must be 1 or more, and above the number of assigned partitions: "
                     + "topic=" + topic + ", total=" + total + ", assigned=" + assignment.size());
         }
+        final long deadlineNs = deadlineNs();
         change(
                 "adding partitions to topic " + topic,
                 AdminRequests.addPartitions(topic, total, assignment, brokerTimeoutMs()),
                 ErrorCode.NO_CHANGE,
-                deadlineNs());
+                deadlineNs);
+        // Wait for the metadata, so that the next record with a key is routed by the new count.
+        try {
+            context.agent().awaitFreshTopic(topic, total - 1, Deadlines.left(nowNs(), deadlineNs));
+        } catch (TidemarkException failure) {
+            throw failure.withUnknownOutcome();
+        }
     }
 
     @Override

@@ -76,6 +76,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private boolean interruptLogged;
     private @Nullable Context context;
     private @Nullable Throwable failure;
+    private @Nullable BrokerDiscovery discovery;
     private long deadlinesAtNs;
     private long parkNs = PARK_IDLE_NS;
 
@@ -89,6 +90,11 @@ final class ClientAgent implements Agent, IdleStrategy {
     /** Returns a future that the client thread completes once the agent has started. */
     CompletableFuture<Context> started() {
         return started;
+    }
+
+    /** Enables finding brokers again after all known addresses have failed. Thread-safe. */
+    void discoverWith(BrokerDiscovery source) {
+        execute(() -> discovery = source);
     }
 
     ClusterBinding cluster() {
@@ -158,6 +164,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);
             current.connections.checkDeadlines(nowNs);
+            if (current.connections.checkOverdue(nowNs)) {
+                current.metadata.poll();
+            }
+            if (discovery != null) {
+                discovery.tick(current.metadata, current.connections, nowNs);
+            }
         }
         current.connections.flush();
         final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
@@ -235,6 +247,9 @@ final class ClientAgent implements Agent, IdleStrategy {
         if (current != null) {
             current.calls.failAll(reason);
             current.connections.dropAll("the client is closed");
+        }
+        if (discovery != null) {
+            finish(discovery::close);
         }
         final Transport network = transport;
         if (network != null) {
@@ -371,14 +386,25 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
         if (isOwnThread()) {
             throw new UnknownTopicException("topic not known yet: topic=" + topic
-                    + "; a callback cannot wait, so first send to the topic from another thread");
+                    + "; a callback cannot wait, so first use the topic from another thread");
         }
-        final TopicWait wait = new TopicWait(topic, clocks.nanoClock().nanoTime(), timeoutNs);
+        return await(lookUp(topic, 0, timeoutNs));
+    }
+
+    /** Like {@link #awaitTopic}, but refreshes first and looks for the partition, unless called from a callback. */
+    TopicDescription awaitFreshTopic(String topic, int partition, long timeoutNs) {
+        return isOwnThread() ? awaitTopic(topic, timeoutNs) : await(lookUp(topic, partition, timeoutNs));
+    }
+
+    /** Starts a {@link TopicWait}. Thread-safe. */
+    CompletableFuture<TopicDescription> lookUp(String topic, int partition, long timeoutNs) {
+        final TopicWait wait =
+                new TopicWait(topic, partition, clocks.nanoClock().nanoTime(), timeoutNs);
         execute(() -> {
-            context().metadata.add(topic);
+            wait.start(context().metadata);
             topicWaits.add(wait);
         });
-        return await(wait.result());
+        return wait.result();
     }
 
     /** Registers a producer. Thread-safe. */

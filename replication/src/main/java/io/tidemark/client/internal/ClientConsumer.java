@@ -16,6 +16,7 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
 import org.agrona.DirectBuffer;
@@ -54,7 +55,10 @@ final class ClientConsumer implements Consumer {
     @Override
     public void assign(String topic, int... partitions) {
         chunks.checkOpen();
-        final int count = agent.awaitTopic(topic, requestTimeoutNs).partitions().size();
+        final int highest = Arrays.stream(partitions).max().orElse(0);
+        final int count = agent.awaitFreshTopic(topic, highest, requestTimeoutNs)
+                .partitions()
+                .size();
         final TreeSet<Integer> wanted = new TreeSet<>();
         for (int partition : partitions) {
             if (partition < 0 || partition >= count) {

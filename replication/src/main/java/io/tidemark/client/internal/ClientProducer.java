@@ -1,5 +1,7 @@
 package io.tidemark.client.internal;
 
+import static io.tidemark.client.internal.DeferredSends.copy;
+
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.OffsetCallback;
@@ -44,6 +46,7 @@ final class ClientProducer implements Producer {
     private final EpochClock epochClock;
     private final BatchPool pool;
     private final Sender sender;
+    private final DeferredSends deferred;
     private final ConcurrentHashMap<String, TopicQueues> topics = new ConcurrentHashMap<>();
     private final long blockTimeoutNs;
     private final long deliveryTimeoutNs;
@@ -68,6 +71,7 @@ final class ClientProducer implements Producer {
         this.sender = new Sender(config, pool, context, this::onCompleted);
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
+        this.deferred = new DeferredSends(agent, config.bufferBytes(), deliveryTimeoutNs);
     }
 
     /** Returns the sender, which only the client thread may use. */
@@ -198,18 +202,12 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        final int bytes = checkRecord(topic, key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
-        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, keyHash, callback);
-        if (queue != null) {
-            final long timestamp = epochClock.time();
-            final BatchBuilder batch = beginAppend(queue, bytes);
-            try {
-                batch.append(timestamp, key, value, headers);
-            } finally {
-                endAppend(queue, callback);
-            }
+        checkRecord(topic, key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+        if (mustDefer(topic, partition)) {
+            defer(topic, partition, copy(key), copy(value), headers, callback);
+            return;
         }
+        appendNow(topic, partition, key, value, headers, callback);
     }
 
     private void append(
@@ -221,6 +219,10 @@ final class ClientProducer implements Producer {
             OffsetCallback callback) {
         final int bytes =
                 checkRecord(topic, key == null ? 0 : key.remaining(), value == null ? 0 : value.remaining(), headers);
+        if (mustDefer(topic, partition)) {
+            defer(topic, partition, copy(key), copy(value), headers, callback);
+            return;
+        }
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
         final PartitionQueue queue = route(topic, partition, keyHash, callback);
         if (queue != null) {
@@ -243,6 +245,10 @@ final class ClientProducer implements Producer {
             OffsetCallback callback) {
         final int bytes =
                 checkRecord(topic, key == null ? 0 : key.capacity(), value == null ? 0 : value.capacity(), headers);
+        if (mustDefer(topic, partition)) {
+            defer(topic, partition, copy(key), copy(value), headers, callback);
+            return;
+        }
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
         final PartitionQueue queue = route(topic, partition, keyHash, callback);
         if (queue != null) {
@@ -261,6 +267,10 @@ final class ClientProducer implements Producer {
         // The host may have turned Agrona's bounds checks off.
         Objects.checkFromIndexSize(index, length, value.capacity());
         final int bytes = checkRecord(topic, 0, length, null);
+        if (mustDefer(topic, partition)) {
+            defer(topic, partition, null, copy(value, index, length), null, callback);
+            return;
+        }
         final PartitionQueue queue = route(topic, partition, NO_HASH, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
@@ -271,6 +281,62 @@ final class ClientProducer implements Producer {
                 endAppend(queue, callback);
             }
         }
+    }
+
+    private void appendNow(
+            String topic,
+            long partition,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes = contentBytes(key, value, headers);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
+    }
+
+    /** Returns whether a callback's send must wait for metadata. Other threads wait here for such earlier sends. */
+    private boolean mustDefer(String topic, long partition) {
+        if (!agent.isOwnThread()) {
+            deferred.await(topic);
+            return false;
+        }
+        return (partition == BY_KEY || partition >= 0)
+                && (deferred.has(topic)
+                        || Math.max(0, partition) >= metadata.view().partitionCount(topic));
+    }
+
+    private void defer(
+            String topic,
+            long partition,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            @Nullable RecordHeaders headers,
+            OffsetCallback callback) {
+        final int bytes = contentBytes(key, value, headers);
+        Objects.requireNonNull(callback, "callback");
+        final RecordHeaders kept = headers == null ? null : headers.copy();
+        deferred.add(
+                topic,
+                (int) Math.max(0, partition),
+                bytes,
+                callback,
+                () -> appendNow(topic, partition, key, value, kept, callback));
+    }
+
+    private static int contentBytes(byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
+        return (key == null ? 0 : key.length)
+                + (value == null ? 0 : value.length)
+                + (headers == null ? 0 : headers.sizeInBytes());
     }
 
     /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
@@ -289,9 +355,13 @@ final class ClientProducer implements Producer {
     private @Nullable PartitionQueue route(String topic, long partition, long keyHash, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
         TopicQueues queues = topics.get(topic);
-        if (queues == null) {
+        final int needed = (int) Math.max(0, partition);
+        if (queues == null || needed >= queues.partitionCount(metadata.view())) {
             try {
-                agent.awaitTopic(topic, blockTimeoutNs);
+                if (needed
+                        >= agent.awaitTopic(topic, blockTimeoutNs).partitions().size()) {
+                    agent.awaitFreshTopic(topic, needed, blockTimeoutNs);
+                }
             } catch (UnknownTopicException e) {
                 callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
                 return null;
@@ -361,6 +431,7 @@ final class ClientProducer implements Producer {
         if (agent.isOwnThread()) {
             throw new IllegalStateException("flush called from a callback: it would deadlock");
         }
+        deferred.awaitAll();
         final List<PartitionQueue> queues = allQueues();
         final long[] targets = new long[queues.size()];
         for (int i = 0; i < targets.length; i++) {
@@ -429,7 +500,7 @@ final class ClientProducer implements Producer {
 
     /** Finishes an interrupted close once all records are completed, and then returns true. Client thread only. */
     boolean finishInterruptedClose() {
-        if (!closeInterrupted || !sender.isIdle()) {
+        if (!closeInterrupted || !sender.isIdle() || !deferred.isEmpty()) {
             return false;
         }
         end(closedException());

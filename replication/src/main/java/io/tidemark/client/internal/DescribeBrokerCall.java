@@ -30,7 +30,16 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
             metadata.refresh();
             return null;
         }
-        return connections.connection(address);
+        final BrokerConnection connection = connections.connection(address);
+        if (connection.hasFailed()) {
+            metadata.poll();
+        }
+        return connection;
+    }
+
+    @Override
+    public boolean hasMovedFrom(HostPort address) {
+        return metadata.view().isElsewhere(broker, address);
     }
 
     @Override

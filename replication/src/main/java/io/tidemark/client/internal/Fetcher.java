@@ -32,6 +32,9 @@ final class Fetcher {
     private static final long PARK_NS = 20_000_000L;
     private static final long FOREVER_NS = Deadlines.FOREVER_NS;
 
+    /** A longer poll counts as overdue, so that it cannot hide a silent leader. */
+    private static final long EXPECTED_WAIT_MAX_NS = 2_000_000_000L;
+
     private final ConsumerConfig config;
     private final ClientAgent.Context context;
     private final ChunkQueue chunks;
@@ -115,6 +118,7 @@ final class Fetcher {
             return false;
         }
         if (!connection.isWritable()) {
+            context.metadata().poll();
             return false;
         }
         final long correlationId = connection.nextCorrelationId();
@@ -242,7 +246,8 @@ final class Fetcher {
     }
 
     private void onError(AssignedPartition partition, ErrorCode code, String text) {
-        if (code.retriable()) {
+        // INTERNAL comes from a failed lane, whose partitions move to other brokers.
+        if (code.retriable() || code == ErrorCode.INTERNAL) {
             context.metadata().refresh();
             partition.fetchLater(Deadlines.after(nowNs, RETRY_PAUSE_NS));
         } else {
@@ -286,6 +291,16 @@ final class Fetcher {
             } else {
                 onRecords(partition, frame);
             }
+        }
+
+        @Override
+        public long expectedWaitNs() {
+            return resolve ? 0 : Math.min(EXPECTED_WAIT_MAX_NS, Deadlines.durationNs(config.fetchMaxWait()));
+        }
+
+        @Override
+        public boolean hasMovedFrom(HostPort address) {
+            return context.metadata().isLedElsewhere(partition.topic(), partition.partition(), address);
         }
 
         @Override

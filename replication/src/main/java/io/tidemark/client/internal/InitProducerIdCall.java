@@ -27,6 +27,11 @@ final class InitProducerIdCall extends Call<InitProducerIdCall.Granted> {
     }
 
     @Override
+    boolean mayAskSeveral() {
+        return true;
+    }
+
+    @Override
     void encode(MessageWriter writer, long correlationId) {
         writer.initProducerIdRequest()
                 .correlationId(correlationId)

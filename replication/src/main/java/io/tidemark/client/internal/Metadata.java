@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Refreshes the client's metadata on demand and every minute. Client thread only, except for {@link #view()}. */
 final class Metadata {
     private static final long PAUSE_NS = 50_000_000L;
+    private static final long POLL_NS = 250_000_000L;
+    private static final long AGE_IN_USE_NS = 5_000_000_000L;
     private static final long AGE_MAX_NS = 60_000_000_000L;
     private static final long CALL_NS = 5_000_000_000L;
 
@@ -22,8 +24,10 @@ final class Metadata {
     private final Map<String, Integer> misses = new HashMap<>();
     private volatile MetadataSnapshot view = MetadataSnapshot.EMPTY;
     private @Nullable MetadataCall call;
-    private boolean wanted = true;
-    private boolean asked;
+    private long refreshAtAgeNs;
+    private long started;
+    private long completed;
+    private long waitingSinceNs;
     private long askedAtNs;
 
     MetadataSnapshot view() {
@@ -32,13 +36,51 @@ final class Metadata {
 
     /** Schedules a refresh. */
     void refresh() {
-        wanted = true;
+        refreshAtAge(PAUSE_NS);
+    }
+
+    /** Schedules a refresh without the usual pause, for a caller that waits. */
+    void refreshNow() {
+        refreshAtAge(0);
+    }
+
+    /** Schedules a refresh at a rate that can be kept up while a broker is silent. */
+    void poll() {
+        refreshAtAge(POLL_NS);
+    }
+
+    /** Schedules a refresh within seconds, so that an active producer finds added partitions. */
+    void markInUse() {
+        refreshAtAge(AGE_IN_USE_NS);
+    }
+
+    private void refreshAtAge(long ageNs) {
+        refreshAtAgeNs = Math.min(refreshAtAgeNs, ageNs);
+    }
+
+    /** Returns a mark for {@link #refreshesSince}. */
+    long mark() {
+        return started;
+    }
+
+    /** Returns the number of refreshes that started after the mark and have succeeded. */
+    long refreshesSince(long mark) {
+        return Math.max(0, completed - mark);
+    }
+
+    /** Returns how long the current refresh, with its retries, has had no reply; 0 if there is none. */
+    long unansweredNs(long nowNs) {
+        return started == completed ? 0 : nowNs - waitingSinceNs;
+    }
+
+    boolean isLedElsewhere(String topic, int partition, HostPort address) {
+        return view.isElsewhere(view.leader(topic, partition), address);
     }
 
     /** Includes a topic in future refreshes. */
     void add(String topic) {
         if (topics.add(topic)) {
-            wanted = true;
+            refresh();
         }
     }
 
@@ -77,15 +119,18 @@ final class Metadata {
             }
             call = null;
             if (running.result().isCompletedExceptionally()) {
-                wanted = true;
+                refresh();
             } else {
                 update(running.result().join());
+                completed = started;
             }
         }
-        final long ageNs = nowNs - askedAtNs;
-        if (!asked || (wanted && ageNs >= PAUSE_NS) || ageNs >= AGE_MAX_NS) {
-            asked = true;
-            wanted = false;
+        if (started == 0 || nowNs - askedAtNs >= refreshAtAgeNs) {
+            if (started == completed) {
+                started++;
+                waitingSinceNs = nowNs;
+            }
+            refreshAtAgeNs = AGE_MAX_NS;
             askedAtNs = nowNs;
             call = calls.add(new MetadataCall(
                     Collections.unmodifiableSet(new TreeSet<>(topics)), 0, Deadlines.after(nowNs, CALL_NS)));

@@ -33,6 +33,11 @@ final class MetadataCall extends Call<MetadataReplyReader> {
     }
 
     @Override
+    boolean mayAskSeveral() {
+        return true;
+    }
+
+    @Override
     void encode(MessageWriter writer, long correlationId) {
         final MetadataRequestEncoder.TopicsEncoder group =
                 writer.metadataRequest().correlationId(correlationId).topicsCount(topics.size());

@@ -67,6 +67,26 @@ final class MetadataSnapshot {
         return null;
     }
 
+    /** Returns whether the broker is live at an address other than the given one. */
+    boolean isElsewhere(int broker, HostPort address) {
+        final HostPort current = address(broker);
+        return current != null && !current.equals(address);
+    }
+
+    /** Returns the partition's leader, or -1 if none is known. */
+    int leader(String topic, int partition) {
+        final TopicDescription known = topics.get(topic);
+        return known == null || partition >= known.partitions().size()
+                ? -1
+                : known.partitions().get(partition).leader();
+    }
+
+    /** Returns 0 for an unknown topic. */
+    int partitionCount(String topic) {
+        final TopicDescription known = topics.get(topic);
+        return known == null ? 0 : known.partitions().size();
+    }
+
     /** Returns the partition's lane on a broker; 0 if the broker is unknown. */
     int lane(int broker, UUID topicId, int partition) {
         for (BrokerDescription known : cluster.brokers()) {

@@ -44,6 +44,7 @@ final class PartitionQueue {
     private final LeaderRoute route = LeaderRoute.forWrites();
     private long sequenceTerm = -1;
     private int nextSequence;
+    private long metadataMark;
     private volatile long completedCount;
 
     PartitionQueue(String topic, int partition, BatchPool pool, long deliveryTimeoutNs) {
@@ -240,6 +241,15 @@ final class PartitionQueue {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Returns the {@link Metadata#mark} from when the queue last became active. Client thread only. */
+    long metadataMark() {
+        return metadataMark;
+    }
+
+    void metadataMark(long mark) {
+        metadataMark = mark;
     }
 
     /** Returns the batches in flight, in send order. Client thread only. */

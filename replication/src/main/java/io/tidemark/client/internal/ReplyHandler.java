@@ -9,4 +9,14 @@ interface ReplyHandler {
 
     /** Called when no reply will arrive. The broker may still have processed the request. */
     void onLost(String reason);
+
+    /** Returns how long a healthy broker may hold the request, as for a long poll. */
+    default long expectedWaitNs() {
+        return 0;
+    }
+
+    /** Returns whether the metadata now directs the request to another broker. Asked while the reply is overdue. */
+    default boolean hasMovedFrom(HostPort address) {
+        return false;
+    }
 }

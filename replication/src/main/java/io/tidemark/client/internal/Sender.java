@@ -100,11 +100,13 @@ final class Sender {
         final int end = active.size();
         while (listed != null) {
             active.add(end, listed);
+            listed.metadataMark(metadata.mark());
             listed = listed.nextListed();
         }
         if (active.isEmpty()) {
             return 0;
         }
+        metadata.markInUse();
         if (identity.tick(calls, now)) {
             restamp();
         }
@@ -143,6 +145,10 @@ final class Sender {
         if (connection == null || !connection.readyOrConnect(nowNs)) {
             metadata.refresh();
             return 0;
+        }
+        if (config.acks() == Acks.NONE || !connection.isWritable()) {
+            // There may be no request in flight whose late reply would reveal a silent leader.
+            metadata.poll();
         }
         int sent = 0;
         final ArrayDeque<ProducerBatch> window = queue.window();
@@ -235,8 +241,9 @@ final class Sender {
     private int expire(PartitionQueue queue) {
         int work = 0;
         ProducerBatch expired;
-        final boolean isGone = metadata.isGone(queue.topic());
-        if (isGone) {
+        final boolean wasGone = metadata.isGone(queue.topic());
+        final boolean isGone = wasGone && metadata.refreshesSince(queue.metadataMark()) > 0;
+        if (wasGone) {
             // The topic may have been recreated.
             metadata.refresh();
         }
@@ -440,6 +447,11 @@ final class Sender {
             if (batch.isAwaiting(attempt)) {
                 Sender.this.onReply(queue, batch, frame);
             }
+        }
+
+        @Override
+        public boolean hasMovedFrom(HostPort address) {
+            return metadata.isLedElsewhere(queue.topic(), queue.partition(), address);
         }
 
         @Override

@@ -36,7 +36,13 @@ public final class TidemarkClient implements Client {
 
     /** Connects over TCP with the system clocks; see {@link Client#connect(String, ClientConfig)}. */
     public static TidemarkClient connect(String target, ClientConfig config) {
-        return connect(BrokerAddresses.of(target, config), config, NettyTransport.factory(), SYSTEM_CLOCKS);
+        final TidemarkClient client =
+                connect(BrokerAddresses.of(target, config), config, NettyTransport.factory(), SYSTEM_CLOCKS);
+        if (target.contains("://")) {
+            client.agent.discoverWith(
+                    new BrokerDiscovery(() -> BrokerAddresses.of(target, config).addresses()));
+        }
+        return client;
     }
 
     /**

@@ -59,10 +59,18 @@ final class TopicQueues {
     PartitionQueue explicit(MetadataSnapshot view, int partition) {
         final int count = choice(view).partitionCount;
         if (partition < 0 || partition >= count) {
-            throw new IllegalArgumentException("no such partition: topic=" + topic + ", partition=" + partition
-                    + ", partitionCount=" + count + "; the record was not sent");
+            throw new IllegalArgumentException(noSuchPartition(topic, partition, count));
         }
         return queue(partition);
+    }
+
+    int partitionCount(MetadataSnapshot view) {
+        return choice(view).partitionCount;
+    }
+
+    static String noSuchPartition(String topic, int partition, int count) {
+        return "no such partition: topic=" + topic + ", partition=" + partition + ", partitionCount=" + count
+                + "; the record was not sent";
     }
 
     private IllegalArgumentException noPartitions() {

@@ -83,6 +83,11 @@ final class FakeCluster implements AutoCloseable {
     ErrorCode rejection = ErrorCode.NOT_LEADER;
     String clusterId = "fake";
     int controller = 1;
+    /** The broker that accepts connections but replies to nothing. */
+    int frozen = -1;
+
+    final Set<Integer> ignoredTemplates = new HashSet<>();
+    ErrorCode formerLeaderReply = ErrorCode.NOT_LEADER;
     int leaving = 2;
     ErrorCode adminReply = ErrorCode.NONE;
     final List<AdminCommand> adminCommands = new ArrayList<>();
@@ -251,6 +256,10 @@ final class FakeCluster implements AutoCloseable {
         }
 
         private void serve(Connection connection, Frame frame) {
+            if (broker == frozen) {
+                ignoredTemplates.add(frame.templateId());
+                return;
+            }
             switch (frame.templateId()) {
                 case HelloDecoder.TEMPLATE_ID -> {
                     writer.helloReply()
@@ -437,7 +446,7 @@ final class FakeCluster implements AutoCloseable {
             if (partition == null) {
                 code = ErrorCode.UNKNOWN_TOPIC;
             } else if (partition.leader != broker) {
-                code = ErrorCode.NOT_LEADER;
+                code = formerLeaderReply;
             } else if (request.fetchOffset() < partition.logStart || request.fetchOffset() > partition.end) {
                 code = ErrorCode.OFFSET_OUT_OF_RANGE;
                 end = partition.end;

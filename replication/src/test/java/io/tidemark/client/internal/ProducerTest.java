@@ -269,7 +269,7 @@ class ProducerTest {
         assertEquals(List.of("1"), cluster.values(recreated.get(0)));
     }
 
-    // CL-01: the rejection is immediate and does not affect other sends.
+    // CL-01: the rejection is synchronous and does not affect other sends.
     @Test
     void shouldRejectPartitionsOutOfRange() {
         final Producer producer = client.producer();
