@@ -2,6 +2,8 @@ package io.tidemark.tools;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerListener;
+import io.tidemark.broker.BrokerState;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
@@ -25,11 +27,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tidemark broker}: runs a broker until it receives a signal. */
+/** {@code tidemark broker}: runs a broker until it receives a signal or fails. */
 @Command(
         name = "broker",
         description = {
-            "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly.",
+            "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
             "Prints one line when it is ready: ready broker=ID address=HOST:PORT data=DIR"
         })
 class BrokerCommand implements Callable<Integer> {
@@ -113,7 +115,15 @@ class BrokerCommand implements Callable<Integer> {
     }
 
     private void serve(BrokerConfig checked, Shutdown shutdown) throws InterruptedException {
-        try (Broker broker = Broker.start(checked)) {
+        Broker broker = Broker.start(checked, new BrokerListener() {
+            @Override
+            public void onStateChanged(BrokerState state) {
+                if (state.status() == BrokerState.Status.FAILED) {
+                    shutdown.request();
+                }
+            }
+        });
+        try (broker) {
             shutdown.hold();
             if (exitWithParent) {
                 ParentWatch.start(terminal.in(), shutdown::request);
@@ -123,6 +133,13 @@ class BrokerCommand implements Callable<Integer> {
                             + checked.dataDirectory().toAbsolutePath());
             terminal.out().flush();
             runUntilShutdown(broker, shutdown);
+        }
+        BrokerState last = broker.state();
+        if (last.cause().isPresent()) {
+            throw new CommandFailure(
+                    "the broker failed: brokerId=" + checked.brokerId() + ", reason=" + last.reason()
+                            + "; see its log, then restart it",
+                    last.cause().get());
         }
     }
 

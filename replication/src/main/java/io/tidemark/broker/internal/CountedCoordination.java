@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts a broker's coordination requests, so that operators can see the cost of a failover. Excludes renewals of
@@ -29,6 +30,7 @@ final class CountedCoordination implements Coordination {
     private final LongAdder reads = new LongAdder();
     private final LongAdder writes = new LongAdder();
     private final LongAdder watches = new LongAdder();
+    private volatile @Nullable Session session;
 
     /** Wraps a client; {@link #close} closes it. */
     CountedCoordination(Coordination client) {
@@ -41,6 +43,9 @@ final class CountedCoordination implements Coordination {
     }
 
     void addTo(Map<String, Long> counters) {
+        Session latest = session;
+        boolean isConnected = latest != null && latest.state() == Session.State.CONNECTED;
+        counters.put("coordination.connected", isConnected ? 1L : 0L);
         counters.put("coordination.reads", reads.sum());
         counters.put("coordination.writes", writes.sum());
         counters.put("coordination.watches", watches.sum());
@@ -48,7 +53,9 @@ final class CountedCoordination implements Coordination {
 
     @Override
     public CompletionStage<Session> openSession(Duration ttl) {
-        return client.openSession(ttl);
+        CompletionStage<Session> opening = client.openSession(ttl);
+        var unused = opening.thenAccept(opened -> session = opened);
+        return opening;
     }
 
     @Override

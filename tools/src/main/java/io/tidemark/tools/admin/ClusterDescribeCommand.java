@@ -1,9 +1,15 @@
 package io.tidemark.tools.admin;
 
 import io.tidemark.client.Admin;
+import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.system.Terminal;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,6 +21,8 @@ import picocli.CommandLine.Option;
         description = "Shows brokers and controller, and the partitions that need attention: offline, below their"
                 + " minimum of in-sync replicas, under-replicated, or being reassigned.")
 final class ClusterDescribeCommand implements Callable<Integer> {
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
+
     private final Terminal terminal;
 
     @Mixin
@@ -23,21 +31,38 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print a JSON object.")
     private boolean json;
 
+    @Option(names = "--check", description = "Exit with 1 if the cluster is unhealthy.")
+    private boolean check;
+
     ClusterDescribeCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() {
-        try (Client client = cluster.connect()) {
+        try (Client client = cluster.connect(ClientConfig.builder().requestTimeout(REPLY_TIMEOUT))) {
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), admin.describeTopics());
+            ClusterHealth health = ClusterHealth.of(report, counters(admin, report));
             if (json) {
-                ClusterPrinter.json(terminal.out(), report);
+                ClusterPrinter.json(terminal.out(), report, health);
             } else {
                 ClusterPrinter.table(terminal.out(), report);
+                ClusterPrinter.problems(terminal.out(), health);
+            }
+            return check && !health.isHealthy() ? 1 : 0;
+        }
+    }
+
+    private Map<Integer, Map<String, Long>> counters(Admin admin, ClusterReport report) {
+        Map<Integer, Map<String, Long>> counters = new HashMap<>();
+        for (BrokerDescription broker : report.cluster().brokers()) {
+            try {
+                counters.put(broker.id(), admin.brokerCounters(broker.id()));
+            } catch (TidemarkException e) {
+                terminal.err().println(e.getMessage());
             }
         }
-        return 0;
+        return counters;
     }
 }

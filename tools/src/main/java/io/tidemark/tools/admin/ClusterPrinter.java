@@ -50,6 +50,10 @@ final class ClusterPrinter {
         report.troubled().forEach((concern, places) -> places.forEach(place -> row(out, concern, place)));
     }
 
+    static void problems(PrintStream out, ClusterHealth health) {
+        health.problems().forEach(problem -> out.println("unhealthy: " + problem));
+    }
+
     private static void row(PrintStream out, ClusterReport.Concern concern, ClusterReport.Place place) {
         PartitionDescription partition = place.partition();
         out.printf(
@@ -68,11 +72,11 @@ final class ClusterPrinter {
         return broker.leaving() ? "leaving" : "running";
     }
 
-    static void json(PrintStream out, ClusterReport report) {
-        JsonText.print(out, json -> write(json, report));
+    static void json(PrintStream out, ClusterReport report, ClusterHealth health) {
+        JsonText.print(out, json -> write(json, report, health));
     }
 
-    private static void write(JsonGenerator json, ClusterReport report) throws IOException {
+    private static void write(JsonGenerator json, ClusterReport report, ClusterHealth health) throws IOException {
         ClusterDescription cluster = report.cluster();
         json.writeStartObject();
         json.writeStringField("clusterId", cluster.clusterId());
@@ -80,6 +84,13 @@ final class ClusterPrinter {
         json.writeNumberField("controllerEpoch", cluster.controllerEpoch());
         json.writeNumberField("topics", report.topics());
         json.writeNumberField("partitions", report.partitions());
+        json.writeBooleanField("healthy", health.isHealthy());
+        json.writeStringField("coordination", health.coordination());
+        json.writeArrayFieldStart("problems");
+        for (String problem : health.problems()) {
+            json.writeString(problem);
+        }
+        json.writeEndArray();
         json.writeArrayFieldStart("brokers");
         for (BrokerDescription broker : cluster.brokers()) {
             json.writeStartObject();

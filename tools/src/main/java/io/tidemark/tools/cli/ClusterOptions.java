@@ -37,11 +37,15 @@ public final class ClusterOptions {
 
     /** Returns a connected client, which the caller must close. */
     public Client connect() {
+        return connect(ClientConfig.builder());
+    }
+
+    /** Like {@link #connect()}, with further settings. */
+    public Client connect(ClientConfig.Builder config) {
         String found = target.brokers != null ? target.brokers : target.coordination;
         return Client.connect(
                 found == null ? "" : found,
-                ClientConfig.builder()
-                        .connectTimeout(CONNECT_TIMEOUT)
+                config.connectTimeout(CONNECT_TIMEOUT)
                         .coordinationSecurity(security.security())
                         .build());
     }

@@ -65,12 +65,27 @@ class ClusterReportTest {
     @Test
     void shouldPrintConcernsAsJson() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        ClusterPrinter.json(new PrintStream(bytes, true, StandardCharsets.UTF_8), report());
+        ClusterPrinter.json(
+                new PrintStream(bytes, true, StandardCharsets.UTF_8), report(), ClusterHealth.of(report(), Map.of()));
         String json = bytes.toString(StandardCharsets.UTF_8);
 
         assertTrue(json.contains("\"belowMinIsr\":[{\"topic\":\"t\",\"partition\":4,\"leader\":1,"), json);
         assertTrue(json.contains("\"adding\":[3],\"removing\":[2]}]}"), json);
         assertTrue(json.contains("\"rack\":\"left\",\"incarnation\":11,\"status\":\"running\",\"leads\":3,"), json);
+    }
+
+    @Test
+    void shouldListEveryProblem() {
+        assertEquals(
+                new ClusterHealth(
+                        "unknown",
+                        List.of(
+                                "a broker has failed: broker=1",
+                                "a broker does not reply: broker=2",
+                                "partitions need attention: offline=3",
+                                "partitions need attention: belowMinIsr=1",
+                                "partitions need attention: underReplicated=2")),
+                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L))));
     }
 
     private static ClusterReport report() {

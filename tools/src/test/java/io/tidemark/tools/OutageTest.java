@@ -1,0 +1,113 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Client;
+import io.tidemark.coordination.Await;
+import io.tidemark.tools.system.Terminal;
+import io.tidemark.tools.system.Worker;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What commands and clients do when a broker or the coordination service goes away. */
+@Timeout(120)
+class OutageTest {
+    @TempDir
+    Path root = Path.of("");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lane-0", "sync-0", "conductor", "maintenance"})
+    void shouldExitWhenAThreadFails(String kind) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, UTF_8);
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, out, false);
+        try (Worker worker = Worker.named("broker-command")) {
+            var run = worker.prepare(
+                    () -> Tidemark.run(terminal, "broker", "--id=71", "--coordination=local:", "--data=" + root));
+            run.start();
+            Await.until(
+                    () -> output.toString(UTF_8), () -> output.toString(UTF_8).contains("ready broker="));
+            Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().equals("tidemark-71-" + kind))
+                    .forEach(Thread::interrupt);
+            assertEquals(1, run.await(Await.DEADLINE));
+            assertTrue(output.toString(UTF_8).contains("the broker failed: brokerId=71"), output.toString(UTF_8));
+        }
+    }
+
+    @Test
+    void shouldReportThatTheCoordinationServiceIsDown() throws Exception {
+        ServerCnxnFactory server = startZooKeeper();
+        try (Broker broker =
+                Broker.start(config(server).closeTimeout(Duration.ofSeconds(1)).build())) {
+            String target = "--brokers=" + broker.address();
+            Await.until(
+                    () -> "a healthy cluster",
+                    () -> CommandRun.of("cluster", "describe", target, "--check")
+                                    .exitCode()
+                            == 0);
+            server.shutdown();
+            Await.until(() -> "the outage", () -> broker.counters().get("coordination.connected") == 0);
+            CommandRun text = CommandRun.of("cluster", "describe", target);
+            assertEquals(0, text.exitCode(), text.describe());
+            assertTrue(text.out().contains("unhealthy: no connection to the coordination service"), text.describe());
+            Await.until(() -> "fencing", () -> !broker.state().isRunning());
+            CommandRun json = CommandRun.of("cluster", "describe", target, "--json", "--check");
+            assertEquals(1, json.exitCode(), json.describe());
+            assertTrue(json.out().contains("\"healthy\":false,\"coordination\":\"unavailable\""), json.describe());
+        } finally {
+            server.shutdown();
+        }
+    }
+
+    @Test
+    void shouldFindABrokerThatRestartedOnAnotherPort() throws Exception {
+        ServerCnxnFactory server = startZooKeeper();
+        BrokerConfig config = config(server).build();
+        Broker broker = Broker.start(config);
+        try (Client client = Client.connect(config.coordination())) {
+            client.admin().createTopic("t", 1, 1);
+            broker.close();
+            broker = Broker.start(config);
+            assertEquals(
+                    0,
+                    Await.value(client.producer().send("t", null, new byte[1])).offset());
+        } finally {
+            broker.close();
+            server.shutdown();
+        }
+    }
+
+    private BrokerConfig.Builder config(ServerCnxnFactory server) {
+        return BrokerConfig.builder()
+                .brokerId(1)
+                .dataDirectory(root.resolve("broker"))
+                .coordination("zk://127.0.0.1:" + server.getLocalPort() + "/outage");
+    }
+
+    private ServerCnxnFactory startZooKeeper() throws Exception {
+        File data = Files.createDirectory(root.resolve("zookeeper")).toFile();
+        ServerCnxnFactory server =
+                ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
+        server.startup(new ZooKeeperServer(data, data, 2000));
+        return server;
+    }
+}
