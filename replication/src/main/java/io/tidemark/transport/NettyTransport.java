@@ -24,7 +24,6 @@ import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.tidemark.wire.FrameDescriptor;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -239,9 +238,7 @@ public final class NettyTransport implements Transport {
 
     private static String bindFailure(String address, Throwable cause) {
         final String text = String.valueOf(cause.getMessage());
-        final String advice = text.contains("in use")
-                ? "port in use: stop the process that listens there, or give another port"
-                : "give a host and port of this machine that this user may listen on";
+        final String advice = SocketErrors.bindAdvice(cause);
         return "cannot listen: address=" + address + ", cause=" + text + "; " + advice;
     }
 
@@ -249,13 +246,14 @@ public final class NettyTransport implements Transport {
     public Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler) {
         checkOpen();
         final String peer = host + ":" + port;
+        final long startNs = loop.ticker().nanoTime();
         final Channel channel;
         try {
             channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
         } catch (ChannelException e) {
             // Typically out of file descriptors. The caller retries, as after any failed attempt.
             final Connection failed = new FailedConnection(nextConnectionId++, peer);
-            defer(() -> handler.onClosed(failed, connectFailure(peer, e)));
+            defer(() -> handler.onClosed(failed, connectFailure(peer, startNs, e)));
             return failed;
         }
         final NettyConnection connection = register(channel, configure(channel), peer);
@@ -264,7 +262,7 @@ public final class NettyTransport implements Transport {
         channel.unsafe().register(loop, new DefaultChannelPromise(channel, loop));
         resolveAndConnect(channel, host, port, timeoutNs).addListener(done -> {
             if (!done.isSuccess()) {
-                connection.closeFor(connectFailure(peer, done.cause()));
+                connection.closeFor(connectFailure(peer, startNs, done.cause()));
             }
         });
         return connection;
@@ -298,13 +296,13 @@ public final class NettyTransport implements Transport {
         return connected;
     }
 
-    private static Throwable connectFailure(String peer, Throwable cause) {
+    private Throwable connectFailure(String peer, long startNs, Throwable cause) {
         if (cause instanceof TransportException) {
             return cause;
         }
         final String text = cause instanceof UnknownHostException ? "unknown host" : String.valueOf(cause.getMessage());
         // Match only definite refusals, because they count as evidence that the process has exited.
-        if (cause instanceof ConnectException && (text.contains("refused") || text.contains("error(-111)"))) {
+        if (SocketErrors.isRefusal(cause, epoll, loop.ticker().nanoTime() - startNs)) {
             return new ConnectionRefusedException("connection refused: address=" + peer, cause);
         }
         return new TransportException("cannot connect: address=" + peer + ", cause=" + text, cause);
