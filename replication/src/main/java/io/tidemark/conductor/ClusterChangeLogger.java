@@ -17,26 +17,40 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import java.util.Set;
+import java.util.HashSet;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.controller.LeaderSelector;
+import io.tidemark.conductor.cluster.KnownBroker;
+import io.tidemark.conductor.cluster.CoordinationCalls;
 import org.slf4j.event.Level;
 
 /**
  * Logs departures of other brokers, and leader and ISR changes of the partitions that this broker leads. Reasons are
- * determined when a line is written, because the watch can report a shutdown after its first effects.
+ * determined when a line is written, because the watch can report a shutdown after its first effects. It can also
+ * skip the LEAVING status, so a reason never claims a crash. The controller also logs partitions without a leader.
  */
 final class ClusterChangeLogger {
     private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
 
-    /** The time for the watch to show that a broker with a closed port has shut down cleanly. */
-    private static final long DOWN_GRACE_NS = TimeUnit.SECONDS.toNanos(1);
+    /** The time for the watch to catch up before a closed port or a missing leader is reported. */
+    private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final int brokerId;
     private final ClusterView view;
     private final PartitionLogBatcher batcher;
     private final Map<PartitionId, Shrink> shrinks = new HashMap<>();
     private final Map<Integer, Long> leavingIncarnations = new HashMap<>();
-    private final Map<Integer, Long> downIncarnations = new HashMap<>();
+    private final Map<Integer, Long> unreachableIncarnations = new HashMap<>();
     private final List<Suspect> suspects = new ArrayList<>();
+    private final Set<PartitionId> offline = new HashSet<>();
     private Map<Integer, BrokerRegistration> brokers = Map.of();
+    private boolean isController;
+    private boolean isOfflineStale;
+    private long offlineDueNs;
 
     private record Shrink(PartitionState proposed, Map<Integer, String> reasons) {}
 
@@ -65,12 +79,13 @@ final class ClusterChangeLogger {
             }
         }
         shrinks.keySet().retainAll(view.partitions());
+        isOfflineStale = isController;
         batcher.resetBackoff();
     }
 
     void probeFailed(int broker, long incarnation, long nowNs) {
-        downIncarnations.put(broker, incarnation);
-        suspects.add(new Suspect(new Replica(broker, incarnation), nowNs + DOWN_GRACE_NS));
+        unreachableIncarnations.put(broker, incarnation);
+        suspects.add(new Suspect(new Replica(broker, incarnation), nowNs + GRACE_NS));
     }
 
     void isrProposed(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
@@ -81,6 +96,7 @@ final class ClusterChangeLogger {
         PartitionState after = current.state();
         String name = view.nameOf(current.id());
         LOG.debug("New state of {}: {}; brokerId={}", name, after, brokerId);
+        isOfflineStale = isController;
         Shrink shrink = shrinks.remove(current.id());
         if (previous == null || after.leader().broker() != brokerId) {
             return;
@@ -156,24 +172,64 @@ final class ClusterChangeLogger {
         } else if (!isRegistered(member)) {
             reason = brokers.containsKey(member.broker()) ? "has a new incarnation" : "is no longer registered";
         } else {
-            reason = isIn(downIncarnations, member) ? "is down" : "resigned or was removed by the controller";
+            reason = isIn(unreachableIncarnations, member) ? "is unreachable" : "resigned or was removed by the controller";
         }
         return "broker " + member.broker() + " " + reason;
     }
 
-    void tick(long nowNs) {
+    void tick(long nowNs, Coordination coordination, CoordinationCalls calls) {
         while (!suspects.isEmpty() && suspects.get(0).dueNs - nowNs <= 0) {
             Replica process = suspects.remove(0).process;
             if (isRegistered(process) && !isIn(leavingIncarnations, process)) {
-                LOG.warn(
-                        "Broker {} is down: it is registered, but no longer serves its port; incarnation={},"
-                                + " brokerId={}",
-                        process.broker(),
-                        process.incarnation(),
-                        brokerId);
+                // The watch can lag for any time, so only a fresh read rules out a clean shutdown.
+                calls.then(
+                        coordination.get(MetadataKeys.brokerId(process.broker()), ReadMode.LINEARIZABLE),
+                        entry -> entry.ifPresent(stored -> warnIfRunning(process, stored)),
+                        failure -> LOG.debug("Cannot read the registration of {}", process, failure));
             }
         }
         batcher.tick(nowNs);
+        if (!isOfflineStale) {
+            offlineDueNs = nowNs + GRACE_NS;
+        } else if (offlineDueNs - nowNs <= 0) {
+            isOfflineStale = false;
+            reportOffline();
+        }
+    }
+
+    private void warnIfRunning(Replica process, Entry stored) {
+        KnownBroker known = view.broker(process.broker());
+        if (known != null && known.version().equals(stored.version()) && isRegistered(process) && !isIn(leavingIncarnations, process)) {
+            LOG.warn(
+                    "Broker {} is down: it is registered, but no longer serves its port; incarnation={},"
+                            + " brokerId={}",
+                    process.broker(),
+                    process.incarnation(),
+                    brokerId);
+        }
+    }
+
+    void controllerChanged(boolean isElected) {
+        isController = isElected;
+        isOfflineStale = isElected;
+        offline.clear();
+    }
+
+    /** Warns once per outage of each partition whose leader is gone and cannot be replaced. */
+    private void reportOffline() {
+        offline.retainAll(view.partitions());
+        for (VersionedRecord record : view.records()) {
+            PartitionState state = record.state();
+            if (isRegistered(state.leader())) {
+                if (offline.remove(record.id())) {
+                    batcher.add(Level.INFO, "Restored a leader for", view.nameOf(record.id()), "", () -> "a replica was elected");
+                }
+            } else if (LeaderSelector.afterBrokerChange(state, brokers).isEmpty() && offline.add(record.id())) {
+                String reason = "the last leader was broker " + state.leader().broker()
+                        + ", and no running replica is known to have all committed records";
+                batcher.add(Level.WARN, "No leader for", view.nameOf(record.id()), "", () -> reason);
+            }
+        }
     }
 
     private boolean isRegistered(Replica process) {

@@ -243,7 +243,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     public int doWork() {
         Running current = running();
         nowNs = context.nanoClock().nanoTime();
-        log.changes().tick(nowNs);
+        log.changes().tick(nowNs, coordination, calls);
         int count = queue.drain(COMMANDS_PER_CYCLE);
         count += current.transport().poll();
         if (queue.hasOverflowed() && !isFailed) {

@@ -209,15 +209,17 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void evicted(Replica controller, Set<Replica> witnesses) {
-        LOG.info("Broker {} evicted controller {}: it is down; witnesses={}", brokerId, controller, witnesses);
+        LOG.info("Broker {} evicted controller {}: it is unreachable; witnesses={}", brokerId, controller, witnesses);
     }
 
     void elected(long epoch) {
         controllerTerms.incrementAndGet();
+        changes.controllerChanged(true);
         LOG.info("Broker {} was elected controller: epoch={}", brokerId, epoch);
     }
 
     void resigned(long epoch, String reason) {
+        changes.controllerChanged(false);
         LOG.info("Broker {} resigned as controller: epoch={}, reason={}", brokerId, epoch, reason);
     }
 

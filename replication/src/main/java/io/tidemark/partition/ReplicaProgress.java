@@ -193,7 +193,7 @@ final class ReplicaProgress {
             return "is no longer registered";
         }
         if (storedIncarnation <= suspectUpTo) {
-            return "is down";
+            return "is unreachable";
         }
         if (storage != ReplicaStorage.WRITABLE) {
             return storage == ReplicaStorage.FULL ? "has a full disk" : "has a failed log";

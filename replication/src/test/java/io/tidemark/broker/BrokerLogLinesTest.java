@@ -89,13 +89,25 @@ class BrokerLogLinesTest {
 
         cluster.abort(3);
 
-        awaitLine("WARN Shrinking ISR of orders-0 from [1,2,3] to [1,2]: broker 3 is down; below min ISR 3");
+        awaitLine("WARN Shrinking ISR of orders-0 from [1,2,3] to [1,2]: broker 3 is unreachable; below min ISR 3");
         awaitLine("WARN Broker 3 is down");
         cluster.start(3);
         awaitLine("INFO Expanding ISR of orders-0 from [1,2] to [1,2,3]: broker 3 has caught up; min ISR is restored");
         assertEquals(
                 List.of(),
                 lines.stream().filter(line -> line.startsWith("ERROR")).toList());
+    }
+
+    @Test
+    void shouldWarnOnceOfPartitionsWithoutALeader() {
+        create(1, List.of(List.of(3), List.of(3), List.of(3)));
+
+        cluster.close(3);
+        awaitLine("WARN No leader for orders-", "(and 2 more: ", "the last leader was broker 3");
+        cluster.start(3);
+        awaitLine("INFO Restored a leader for orders-");
+
+        assertEquals(1, lines.stream().filter(line -> line.contains("No leader for")).count(), lines::toString);
     }
 
     private void create(int minIsr, List<List<Integer>> assignment) {

@@ -42,7 +42,7 @@ class ShrinkReasonTest {
     @Test
     void shouldReportAFailedProbe() {
         leader.onPeerDead(2, 1, 0);
-        assertEquals(Map.of(2, "is down"), out.shrinkReasons);
+        assertEquals(Map.of(2, "is unreachable"), out.shrinkReasons);
     }
 
     @Test
