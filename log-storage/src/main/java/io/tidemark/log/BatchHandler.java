@@ -4,7 +4,7 @@ package io.tidemark.log;
 @FunctionalInterface
 public interface BatchHandler {
     /**
-     * Called for each batch in the order of the offsets.
+     * Called for each batch in offset order.
      *
      * @param batch a flyweight that is valid during the call only
      */

@@ -9,11 +9,11 @@ import java.util.Locale;
 public enum Compression {
     /** No compression. */
     NONE(0, ""),
-    /** Gzip, by the JDK. */
+    /** Gzip, using the JDK's implementation. */
     GZIP(1, ""),
-    /** Snappy, in the frames of snappy-java. */
+    /** Snappy, with snappy-java's framing. */
     SNAPPY(2, "org.xerial.snappy:snappy-java"),
-    /** LZ4, in LZ4 frames. */
+    /** LZ4, in the LZ4 frame format. */
     LZ4(3, "at.yawk.lz4:lz4-java"),
     /** Zstandard. */
     ZSTD(4, "com.github.luben:zstd-jni");
@@ -31,11 +31,7 @@ public enum Compression {
         this.artifact = artifact;
     }
 
-    /**
-     * Returns the number in the attributes of a batch.
-     *
-     * @return 0 to 4
-     */
+    /** Returns the codec id stored in a batch's attributes, from 0 to 4. */
     public int id() {
         return id;
     }
@@ -45,11 +41,7 @@ public enum Compression {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * Returns the library that this codec requires.
-     *
-     * @return {@code group:artifact} as Maven names it, empty when none is needed
-     */
+    /** Returns the Maven {@code group:artifact} of the required library, or an empty string if there is none. */
     public String artifact() {
         return artifact;
     }

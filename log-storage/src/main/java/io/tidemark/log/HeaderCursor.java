@@ -51,11 +51,7 @@ public final class HeaderCursor {
         return true;
     }
 
-    /**
-     * Returns the buffer that the offsets below point into.
-     *
-     * @return the records' buffer
-     */
+    /** Returns the buffer that {@link #keyOffset()} and {@link #valueOffset()} refer to. */
     public DirectBuffer buffer() {
         return buffer;
     }

@@ -53,13 +53,13 @@ public record LogConfig(
     public static final long UNLIMITED = Long.MAX_VALUE;
     /** Minimum size of a segment file. */
     public static final int SEGMENT_BYTES_MIN = 1024;
-    /** Maximum size of a segment file: positions are 32-bit, and a whole number of pages must fit. */
+    /** Maximum segment size, limited by 32-bit positions and rounded down to whole pages. */
     public static final int SEGMENT_BYTES_MAX = Integer.MAX_VALUE - 0xffff;
-    /** Minimum size of an index file: two entries of the time index, the last of which is kept for the roll. */
+    /** Minimum index size: two time index entries, one of which is reserved for the roll. */
     public static final int INDEX_BYTES_MIN = 24;
-    /** Size of the first extent of a segment. */
+    /** Size of a segment's first preallocation. */
     public static final int EXTENT_BYTES_MIN = 64 * 1024;
-    /** Maximum extent. */
+    /** Maximum size of one preallocation. */
     public static final int EXTENT_BYTES_MAX = 1 << 30;
 
     /**
@@ -151,7 +151,7 @@ public record LogConfig(
         }
 
         /**
-         * Sets the bytes of batches between two index entries.
+         * Sets the number of log bytes between index entries.
          *
          * @param bytes see {@link LogConfig}
          * @return this
@@ -217,7 +217,7 @@ public record LogConfig(
         }
 
         /**
-         * Sets the time after which a segment is not appended to any more.
+         * Sets the age at which a segment is rolled.
          *
          * @param age see {@link LogConfig}
          * @return this
@@ -239,7 +239,7 @@ public record LogConfig(
         }
 
         /**
-         * Sets how many bytes are kept at least.
+         * Sets the size down to which retention may delete old segments.
          *
          * @param bytes see {@link LogConfig}
          * @return this

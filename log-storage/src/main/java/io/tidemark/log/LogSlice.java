@@ -101,10 +101,9 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /**
-     * Returns the buffer that holds the batches. It may be larger than the slice: bytes outside of it must not be
-     * touched.
+     * Returns the mapped buffer that holds the batches. Read only the slice's range, and only until {@link #close()}.
+     * Never write to it.
      *
-     * @return a mapped buffer, never to be written, never to be touched after {@link #close()}
      * @throws IllegalStateException if no lease is held
      */
     public DirectBuffer buffer() {
@@ -130,16 +129,15 @@ public final class LogSlice implements AutoCloseable {
         return baseOffset;
     }
 
-    /** Returns the offset after the last batch: what to read next. */
+    /** Returns the offset after the last batch, at which the next read starts. */
     public long nextOffset() {
         return nextOffset;
     }
 
     /**
-     * Returns the same bytes for writing to a channel.
+     * Returns a read-only view of the slice, for writing to a channel. The view is reused, so finish the write before
+     * the next read into this slice.
      *
-     * @return a read-only view whose position and limit are the slice's; the same object is returned as long as slices
-     *     of the same mapping follow each other, so a write must be over before the next read into this slice
      * @throws IllegalStateException if no lease is held
      */
     public ByteBuffer byteBuffer() {

@@ -202,7 +202,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Returns whether the run before this one ended cleanly.
+     * Returns whether the previous shutdown was clean.
      *
      * @return false for a new directory
      */
@@ -302,11 +302,7 @@ public final class LogStore implements AutoCloseable {
         owner.onDamage(listener);
     }
 
-    /**
-     * Returns whether the disk has so little free space that appends which need more are rejected.
-     *
-     * @return true until enough was freed
-     */
+    /** Returns whether appends that need more disk space are being rejected because free space is low. */
     public boolean isLowOnSpace() {
         return reserve.isLow();
     }
@@ -484,20 +480,14 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the number of directories of deleted logs that still take space.
-     *
-     * @return 0 when nothing waits for {@link #maintain()}
-     */
+    /** Returns the number of deleted logs whose directories {@link #maintain()} has not yet removed. */
     public int pendingRemovals() {
         return removal.pending();
     }
 
     /**
-     * Returns how much of the closed segments {@link #maintain()} has read again to find corruption, see {@link
-     * LogStoreConfig#scrubInterval()}.
-     *
-     * @return bytes since the store was opened; it grows by {@link #sizeBytes()} in each interval, about
+     * Returns the bytes checked for corruption since the store was opened. The value grows by about {@link
+     * #sizeBytes()} per {@link LogStoreConfig#scrubInterval()}.
      */
     public long scrubbedBytes() {
         return scrubber.bytes();

@@ -10,8 +10,8 @@ public interface ProducerHandler {
      * @param epoch the producer's epoch
      * @param baseSequence the sequence of the first record; wraps from 2147483647 to 0
      * @param baseOffset offset of the first record
-     * @param nextOffset exclusive end of the batch; there is one number for each offset
-     * @param timestamp the largest of the records, milliseconds since the Unix epoch, -1 when there is none
+     * @param nextOffset exclusive end of the batch; each offset has one sequence number
+     * @param timestamp the maximum timestamp, milliseconds since the Unix epoch, -1 when there is none
      */
     void onBatch(long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp);
 }

@@ -145,19 +145,13 @@ public final class RecordBatch {
                 : (first + buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN)) & Integer.MAX_VALUE;
     }
 
-    /**
-     * Returns the timestamp of the first record.
-     *
-     * @return milliseconds since the Unix epoch, as the producer gave it
-     */
+    /** Returns the first record's timestamp as set by the producer, in milliseconds since the Unix epoch. */
     public long baseTimestamp() {
         return buffer.getLong(index + BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
     }
 
     /**
-     * Returns the largest timestamp.
-     *
-     * @return milliseconds since the Unix epoch; of the producer's clock or of the append, see {@link #timestampType()}
+     * Returns the largest timestamp in milliseconds since the Unix epoch. {@link #timestampType()} gives its source.
      */
     public long maxTimestamp() {
         return buffer.getLong(index + BatchDescriptor.MAX_TIMESTAMP, BIG_ENDIAN);
@@ -186,11 +180,7 @@ public final class RecordBatch {
         return (attributes() & BatchDescriptor.TRANSACTIONAL_MASK) != 0;
     }
 
-    /**
-     * Returns the timestamp type.
-     *
-     * @return with {@link TimestampType#APPEND_TIME} every record has the time {@link #maxTimestamp()}
-     */
+    /** Returns the timestamp type. With {@link TimestampType#APPEND_TIME}, every record has {@link #maxTimestamp()}. */
     public TimestampType timestampType() {
         return BatchDescriptor.isAppendTime(buffer, index) ? TimestampType.APPEND_TIME : TimestampType.CREATE_TIME;
     }
@@ -258,7 +248,7 @@ public final class RecordBatch {
     }
 
     /**
-     * Returns a copy of the bytes of the records, as they are or would be in an uncompressed batch.
+     * Returns a copy of the encoded records, decompressed if necessary.
      *
      * @return new bytes
      * @throws MissingCodecException if the library of the batch's codec is missing

@@ -72,29 +72,17 @@ public final class RecordCursor {
                 + "; the batch is malformed or corrupt");
     }
 
-    /**
-     * Returns the buffer that the offsets below point into.
-     *
-     * @return the batch's buffer
-     */
+    /** Returns the buffer that {@link #keyOffset()} and {@link #valueOffset()} refer to. */
     public DirectBuffer buffer() {
         return buffer;
     }
 
-    /**
-     * Returns the offset of the current record.
-     *
-     * @return an offset of the log
-     */
+    /** Returns the log offset of the current record. */
     public long offset() {
         return baseOffset + delta;
     }
 
-    /**
-     * Returns the timestamp of the current record.
-     *
-     * @return milliseconds since the Unix epoch: as the producer gave it, or of the append of the whole batch
-     */
+    /** Returns the current record's create time or its batch's append time, in milliseconds since the Unix epoch. */
     public long timestamp() {
         return isAppendTime ? baseTimestamp : baseTimestamp + record.timestampDelta();
     }

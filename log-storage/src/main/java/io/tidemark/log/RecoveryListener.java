@@ -6,10 +6,10 @@ public interface RecoveryListener {
      * Called after a log is recovered.
      *
      * @param partition the partition
-     * @param report what had to be done
+     * @param report the recovery work done
      * @param logEndOffset end of the log
      * @param done number of logs done, this one included
-     * @param total number of logs to be done
+     * @param total the number of logs to recover
      */
     void recovered(TopicPartition partition, RecoveryReport report, long logEndOffset, int done, int total);
 
@@ -17,9 +17,9 @@ public interface RecoveryListener {
      * Called when a log cannot be recovered. The log is left unchanged.
      *
      * @param partition the partition
-     * @param failure why
+     * @param failure the cause
      * @param done number of logs done, this one included
-     * @param total number of logs to be done
+     * @param total the number of logs to recover
      */
     void failed(TopicPartition partition, StorageException failure, int done, int total);
 }

@@ -11,6 +11,6 @@ package io.tidemark.log;
  *     replica
  */
 public record RecoveryReport(boolean scanned, long scannedBytes, long cutBytes, int droppedSegments, long lostOffsets) {
-    /** Nothing had to be done. */
+    /** The report of a log that needed no recovery. */
     public static final RecoveryReport NOTHING = new RecoveryReport(false, 0, 0, 0, 0);
 }

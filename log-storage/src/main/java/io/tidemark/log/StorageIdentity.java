@@ -9,6 +9,6 @@ import java.util.UUID;
  *
  * @param clusterId the cluster, empty until the directory was bound
  * @param nodeId the broker, empty until the directory was bound
- * @param directoryId names this very directory; created when the directory was first opened
+ * @param directoryId a unique id, generated when the directory was first opened
  */
 public record StorageIdentity(Optional<String> clusterId, OptionalInt nodeId, UUID directoryId) {}

@@ -54,21 +54,23 @@ public final class StoreLife {
         }
     }
 
-    /** {@return the incarnation that began last, {@link #NO_INCARNATION} when none did} */
+    /** Returns the latest incarnation, or {@link #NO_INCARNATION} if there is none. */
     public long previousIncarnation() {
         return storeMetadata.state().incarnation();
     }
 
     /**
-     * Returns the oldest incarnation since which nothing that was appended can have been lost.
-     *
-     * @return a number, {@link #NO_INCARNATION} when none began
+     * Returns the oldest incarnation since which no appended data can have been lost, or {@link #NO_INCARNATION} before
+     * the first.
      */
     public long intactSince() {
         return storeMetadata.state().intactSince();
     }
 
-    /** {@return {@link #intactSince()} of what was flushed; {@link #NO_INCARNATION} also after a log has failed} */
+    /**
+     * Returns the oldest incarnation since which no flushed data can have been lost, or {@link #NO_INCARNATION} before
+     * the first and after a log failure.
+     */
     public long storedSince() {
         return storeMetadata.state().storedSince();
     }
@@ -99,11 +101,7 @@ public final class StoreLife {
         storeMetadata.noteLoss();
     }
 
-    /**
-     * Returns the highest controller epoch that was recorded.
-     *
-     * @return an epoch, -1 when none was
-     */
+    /** Returns the highest recorded controller epoch, or -1 if there is none. */
     public long highestControllerEpoch() {
         return storeMetadata.state().controllerEpoch();
     }
@@ -111,7 +109,7 @@ public final class StoreLife {
     /**
      * Records a controller epoch durably; has no effect if a higher one is known.
      *
-     * @param epoch seen
+     * @param epoch the controller epoch
      * @throws StorageException if it may not be durable
      */
     public void recordControllerEpoch(long epoch) {

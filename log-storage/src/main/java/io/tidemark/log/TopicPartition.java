@@ -7,11 +7,11 @@ package io.tidemark.log;
  * @param partition 0 or more
  */
 public record TopicPartition(String topic, int partition) {
-    /** Maximum number of characters of a topic's name; with a partition and a suffix it still fits a file name. */
+    /** Maximum length of a topic name, which leaves room for a suffix in directory names. */
     public static final int TOPIC_LENGTH_MAX = 249;
 
     /**
-     * Checks both parts.
+     * Validates the topic name and partition number.
      *
      * @throws IllegalArgumentException if the topic's name or the partition is not valid
      */
@@ -41,11 +41,7 @@ public record TopicPartition(String topic, int partition) {
         return true;
     }
 
-    /**
-     * Returns the name of the directory that holds the log.
-     *
-     * @return topic, hyphen, partition
-     */
+    /** Returns the name of the log's directory, such as {@code orders-0}. */
     @Override
     public String toString() {
         return topic + "-" + partition;

@@ -11,7 +11,7 @@ import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** Batches of every kind that the format knows, always the same: as our builder and as Kafka's makes them. */
+/** Deterministic batches of every kind in the format, built by Tidemark and by Kafka. */
 final class AllKinds {
     private AllKinds() {}
 
@@ -20,16 +20,15 @@ final class AllKinds {
     }
 
     private static long time(int number) {
-        // Up and down, so that a time index is not trivial.
+        // Not monotonic, so that the time index is not trivial.
         return 1_700_000_000_000L + number * 1000L - (number % 5) * 3500L;
     }
 
-    /** A number of rounds; each has one batch per codec and one of a transaction. */
+    /** Each round has one batch per codec and one transactional batch. */
     static List<UnsafeBuffer> ours(int rounds) {
         return ours(rounds, Compression.values());
     }
 
-    /** The same with some codecs only. */
     static List<UnsafeBuffer> ours(int rounds, Compression... codecs) {
         final List<UnsafeBuffer> batches = new ArrayList<>();
         final BatchBuilder builder = new BatchBuilder(64 * 1024);
@@ -64,7 +63,7 @@ final class AllKinds {
         return new UnsafeBuffer(bytes);
     }
 
-    /** The like, made by Kafka; the producer of the transactions goes on with a sequence number. */
+    /** The equivalent batches built by Kafka; the transactional producer starts at the given sequence. */
     static List<MemoryRecords> kafkas(int rounds, int firstSequence) {
         final List<MemoryRecords> batches = new ArrayList<>();
         int number = 0;

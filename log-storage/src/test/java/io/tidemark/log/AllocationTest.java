@@ -12,17 +12,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Garbage of the hot paths, as the JVM counts it for the thread: none in an append, none in a scan, none in a pass of
- * the maintenance that finds nothing to do.
- */
+/** Appends, scans and idle maintenance cycles do not allocate. */
 @Tag("c2")
 class AllocationTest {
     private static final int OPERATIONS = 40_000;
     private static final int ROLLS = 20;
-    /** What the JVM itself may allocate on the way, for all operations together. */
+    /** The allowance for the JVM's own allocations, over all operations. */
     private static final long NOISE_BYTES = 32 << 10;
-    /** What a segment takes from its making to its deletion: some 20 KB, whatever its size. */
+    /** A segment allocates about 20 KB from creation to deletion, regardless of its size. */
     private static final long ROLL_BYTES = 32 << 10;
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -48,7 +45,7 @@ class AllocationTest {
         return builder;
     }
 
-    // Without entries of an index, for which a log needs memory as long as it grows.
+    // Excludes index entries, which need memory while the log grows.
     @Test
     void shouldAppendWithoutGarbage() {
         for (final TimestampType type : TimestampType.values()) {
@@ -69,7 +66,7 @@ class AllocationTest {
         }
     }
 
-    // Batches of some KiB are written by a call of the system instead of into the mapping.
+    // Batches of several KiB use a write call instead of the mapping.
     @Test
     void shouldAppendLargeBatchesWithoutGarbage() {
         final LogConfig config = LogConfig.builder()
@@ -97,9 +94,8 @@ class AllocationTest {
         }
     }
 
-    // Segments come and go, each batch has its entries in both indexes, and their memory is used again. What is left is
-    // what a roll takes: the objects of a segment, the first small pieces of its indexes, and names of files. A buffer
-    // of the maintenance would be more.
+    // Every batch is indexed, and index memory is reused as segments are deleted. Only rolls allocate: segment objects,
+    // the first index pages and file names. A maintenance buffer would exceed the limit.
     @Test
     void shouldAppendWithoutGarbageOnceTheLogHasItsSize() {
         final LogStoreConfig settings =
@@ -124,7 +120,7 @@ class AllocationTest {
         }
     }
 
-    /** The garbage of the appends, without that of the maintenance. */
+    /** Returns the bytes allocated by appends, excluding maintenance. */
     private long appendMaintained(LogStore store, Log log, BatchBuilder batch) {
         long bytes = 0;
         for (int i = 0; i < 2 * OPERATIONS; i++) {
@@ -158,7 +154,7 @@ class AllocationTest {
         }
     }
 
-    /** Appends until so many segments were deleted. */
+    /** Appends until enough segments have been deleted. */
     private static void roll(LogStore store, Log log, BatchBuilder batch) {
         int rolls = 0;
         while (rolls < ROLLS) {
@@ -169,7 +165,7 @@ class AllocationTest {
         }
     }
 
-    // Rules that keep everything, recovery points that are written, closed segments: a pass looks at all of it.
+    // The cycle checks retention, recovery points and closed segments, but finds no work.
     @Test
     void shouldMaintainAnIdleStoreWithoutGarbage() {
         final LogStoreConfig settings = LogStoreConfig.builder()

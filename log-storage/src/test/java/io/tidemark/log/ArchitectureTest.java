@@ -11,11 +11,11 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.nio.file.Files;
 import java.util.Random;
 
-/** The module's arrows, its pure package and the calls that only the seam may make. There are no exceptions. */
+/** Checks the module's dependencies, its pure package, and the calls reserved for the I/O layer. */
 @AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     @ArchTest
-    static final ArchRule KNOWS_NOBODY = classes()
+    static final ArchRule DEPENDS_ON_NO_OTHER_MODULE = classes()
             .that()
             .resideOutsideOfPackage("io.tidemark.log.codec")
             .should()

@@ -21,7 +21,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The bytes of a batch: fixed ones, Kafka's, and hostile ones. */
+/** Tests the batch format against golden, Kafka-built and malformed batches. */
 class BatchFormatTest {
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
@@ -33,7 +33,7 @@ class BatchFormatTest {
         return bytes;
     }
 
-    // A batch written down once by hand and by Kafka: a change of a single byte is a change of the format.
+    // Any difference from these bytes, which Kafka also produces, is a format change.
     @Test
     void shouldBuildTheGoldenBatch() {
         final BatchBuilder builder = new BatchBuilder(1000);
@@ -78,7 +78,7 @@ class BatchFormatTest {
         assertEquals(0, batch.lastSequence());
     }
 
-    // D-03: every single flipped byte is met by an exception of ours or by an unchanged log, never by anything else.
+    // D-03: flipping any byte causes a Tidemark exception or leaves the log unchanged.
     @Test
     void shouldRejectEveryFlippedByte(@TempDir Path directory) {
         final UnsafeBuffer good = TestBatches.batch("one", "two", "three");
@@ -99,7 +99,6 @@ class BatchFormatTest {
         }
     }
 
-    // The limit of a batch's size, at it and past it.
     @Test
     void shouldRejectABatchPastTheLimit(@TempDir Path directory) {
         final UnsafeBuffer batch = TestBatches.batch("x".repeat(3000));
@@ -117,7 +116,7 @@ class BatchFormatTest {
         }
     }
 
-    // A direct byte buffer that begins somewhere is summed at the right place.
+    // The checksum accounts for the start offset of a direct buffer.
     @Test
     void shouldHonourWhereABufferBegins(@TempDir Path directory) {
         final UnsafeBuffer batch = TestBatches.batch("direct");
@@ -147,7 +146,7 @@ class BatchFormatTest {
         assertEquals(big, Varint.getLong(buffer, 0, longEnd));
     }
 
-    // Hostile bytes under a good header end in our exception.
+    // Malformed records under a valid header cause InvalidBatchException.
     @Property
     void shouldSurviveHostileRecords(@ForAll byte[] hostile) {
         final BatchBuilder builder = new BatchBuilder(2000 + hostile.length);

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The file with the history of epochs may hold anything after a power failure, and its force may take for ever. */
+/** The epoch checkpoint may be corrupt after a power failure, and its fsync may stall. */
 class EpochFileTest {
     private static final String FILE = "leader-epoch-checkpoint";
     private static final LogConfig SMALL =
@@ -30,8 +30,8 @@ class EpochFileTest {
         return store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
     }
 
-    // ST-20, D-02: the renaming of the file outlived the power, but its content did not. The history is that of the
-    // batches, and a follower that asks where an epoch ends is not sent to 0.
+    // ST-20, D-02: the rename survived a power failure, but the content did not. Epochs are rebuilt from the batches,
+    // so followers do not truncate to 0.
     @Test
     void shouldBuildTheHistoryFromTheBatchesWhateverTheFileHolds() throws IOException {
         final Path whole = disk.resolve("whole");
@@ -88,7 +88,7 @@ class EpochFileTest {
         }
     }
 
-    // ST-20: while the force of the file hangs, appends and reads of the same log go on.
+    // ST-20: appends and reads continue while the checkpoint's fsync stalls.
     @Test
     void shouldAppendWhileTheForceOfTheFileHangs() throws InterruptedException {
         final StalledFileSystem stalled = new StalledFileSystem(

@@ -13,12 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log of a data folder, however it was left, by the last part of docs/FORMAT.md and nothing else: like
- * {@link FormatReader} it shares no class with the library.
- *
- * @param start first offset kept
- * @param end exclusive
- * @param records a line for each
+ * Reads a log after any kind of shutdown, using only docs/FORMAT.md. Like {@link FormatReader}, it shares no class with
+ * the library. The end offset is exclusive, and each record is one line.
  */
 record FormatLog(long start, long end, List<String> records) {
     private static final class Segment {
@@ -31,17 +27,9 @@ record FormatLog(long start, long end, List<String> records) {
         }
     }
 
-    /** How a log was left. */
     private record Stop(boolean isClean, boolean mayHaveLost) {}
 
-    /**
-     * Reads a log.
-     *
-     * @param data the data folder
-     * @param name of the log's folder
-     * @param machine {@code bootId} and {@code mountId} of now
-     * @return null when there is no such log
-     */
+    /** Returns null if the log does not exist. {@code machine} holds the current boot id and mount id. */
     static @Nullable FormatLog read(Path data, String name, List<String> machine) throws IOException {
         final Path directory = data.resolve(name);
         final Path metadata = directory.resolve("partition.metadata");
@@ -164,7 +152,7 @@ record FormatLog(long start, long end, List<String> records) {
         return end;
     }
 
-    /** Takes away what does not count; returns the end. */
+    /** Discards the invalid tail and returns the end offset. */
     private static long cut(List<Segment> segments, long recoveryPoint, boolean mayHaveLost) {
         int i = 0;
         while (i + 1 < segments.size() && segments.get(i + 1).base < recoveryPoint) {

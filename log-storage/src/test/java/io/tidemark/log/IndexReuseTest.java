@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Look-ups while the memory of indexes goes from segment to segment: nothing may be kept for closed ones, so that each
- * look-up loads an index and drops another one, and the appender fills what was dropped.
+ * Tests lookups while index pages are reused. The cache has no capacity, so each lookup evicts an index, whose pages
+ * the appender then fills.
  */
 class IndexReuseTest {
     private static final int READERS = 2;
@@ -82,7 +82,7 @@ class IndexReuseTest {
         return thread;
     }
 
-    /** Every record tells its offset by its value and by its time, also after a truncation. */
+    /** Each record's value and timestamp encode its offset, also after a truncation. */
     private void append(Log log, SplittableRandom random) {
         for (int i = 0; i < APPENDS && !isStopped.get(); i++) {
             final long offset = log.logEndOffset();
@@ -110,7 +110,7 @@ class IndexReuseTest {
                 found.incrementAndGet();
             }
             final long byTime = log.offsetForTimestamp(offset * MS_PER_OFFSET - random.nextInt(5));
-            // Other answers are right only when the offset was cut off or deleted meanwhile.
+            // Another result is valid only if the offset was truncated or deleted concurrently.
             assertTrue(
                     byTime == offset || byTime == Log.NO_OFFSET || (byTime > offset && log.logStartOffset() > offset),
                     () -> "offset=" + offset + ", found=" + byTime);

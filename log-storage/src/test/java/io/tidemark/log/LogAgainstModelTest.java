@@ -21,14 +21,13 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * Random sequences of operations on a log, through clean and unclean restarts and power failures, beside a plain list.
- * jqwik makes a failing sequence short and prints it. Other sequences: {@code -Dtidemark.model.seed=N}.
+ * Compares a log with a list under random operations, restarts and power failures. jqwik shrinks and prints a failing
+ * sequence. Select others with {@code -Dtidemark.model.seed=N}.
  */
 class LogAgainstModelTest {
     private static final String SEED = "tidemark.model.seed";
     private static final long SALT = Long.getLong(SEED, 0);
 
-    /** What is done. */
     enum Kind {
         LEAD,
         FOLLOW,
@@ -47,7 +46,6 @@ class LogAgainstModelTest {
         POWER_FAILURE
     }
 
-    /** One operation. */
     record Operation(Kind kind, int number) {
         int below(int bound) {
             return (int) Math.floorMod(number + SALT * 7919, (long) bound);
@@ -125,7 +123,6 @@ class LogAgainstModelTest {
         }
     }
 
-    // The edges of what can be read, one by one.
     @Property(tries = 20, seed = "20261202")
     void shouldReadAtEveryEdge(@ForAll("operations") List<Operation> operations) throws IOException {
         final Path directory = MemoryDisk.createDirectory();

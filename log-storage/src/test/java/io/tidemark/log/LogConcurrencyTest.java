@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers, the maintenance and the owner at once. */
+/** Runs readers, maintenance and the owner concurrently. */
 @Tag("c2")
 class LogConcurrencyTest {
     private static final LogConfig SMALL = LogConfig.builder()

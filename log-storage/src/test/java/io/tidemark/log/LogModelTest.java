@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random operations on a log beside a plain list. Replay: add the printed seed to the values of the test. */
+/** Compares a log with a list under random operations. To replay, add the printed seed to the test's values. */
 class LogModelTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(2048)
@@ -65,7 +65,7 @@ class LogModelTest {
                 giveBack(random);
             } else if (action < 97) {
                 log.close();
-                // Leases outlive the log, but not a truncation by the next one that opens the folder in this JVM.
+                // Leases survive a close, but not a truncation after the directory is reopened in this JVM.
                 while (!leases.isEmpty()) {
                     giveBack(random);
                 }

@@ -24,9 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * As many logs in one folder as a large broker has, on the file system of the machine. The counts in the build are
- * smaller; {@code -Dtidemark.idle.logs=20000} opens as many as are promised, and takes minutes on a disk, for
- * each folder is forced.
+ * Tests many logs in one real data directory. {@code -Dtidemark.idle.logs=20000} uses the supported maximum, and takes
+ * minutes because each directory is fsynced.
  */
 class ManyLogsTest {
     private static final int IDLE_LOGS = Integer.getInteger("tidemark.idle.logs", 1000);
@@ -57,7 +56,7 @@ class ManyLogsTest {
         }
     }
 
-    /** The greatest number of bytes of disk blocks that the folder of a log has. */
+    /** Returns the largest disk usage of any log directory. */
     private static long diskBytesMax(Path folder) throws IOException {
         final Process process = new ProcessBuilder("du", "--block-size=1", "-d1", folder.toString()).start();
         long greatest = 0;
@@ -70,8 +69,8 @@ class ManyLogsTest {
         return greatest;
     }
 
-    // ST-19: logs at rest, each with records in it, cost no file descriptor and no mapping beyond the bounds of the
-    // store, and little disk. Those bounds are far below what Linux allows a process (65 530 mappings).
+    // ST-19: idle, non-empty logs use little disk space and stay within the store's descriptor and mapping limits, far
+    // below Linux's 65,530 mappings.
     @Test
     void shouldHoldManyIdleLogsOpenWithinTheLimitsOfTheSystem(@TempDir Path folder) throws IOException {
         final long filesBefore = openFiles();
@@ -112,8 +111,8 @@ class ManyLogsTest {
         assertTrue(openFiles() <= filesBefore + 20, "open files=" + openFiles() + " of " + filesBefore);
     }
 
-    // After a clean stop the size of a log does not matter: of 1 GiB a few headers at the end are read, of which there
-    // are a thousand here. The files have the bytes of real batches, full of zeros, and so hardly any blocks.
+    // After a clean shutdown, opening a 1 GiB log reads only the last few of its thousand batch headers. The files are
+    // sparse but valid.
     @Test
     void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path folder)
             throws IOException {
@@ -168,7 +167,7 @@ class ManyLogsTest {
                 SystemNanoClock.INSTANCE);
     }
 
-    /** How much of the files in a folder this process has touched through the mappings that it has. */
+    /** Returns the resident bytes of this process's mappings of files in the directory. */
     private static long touchedBytes(Path directory) throws IOException {
         long sum = 0;
         boolean isOurs = false;
@@ -182,7 +181,7 @@ class ManyLogsTest {
         return sum;
     }
 
-    /** Takes the beginning of a batch with one large record of zeros; tells the length of the batch. */
+    /** Fills in the start of a batch with one large record of zeros, and returns the batch length. */
     private static int headOfLargeBatch(byte[] head) {
         final BatchBuilder builder = new BatchBuilder(BATCH_BYTES);
         builder.append(1000, null, new byte[BATCH_BYTES - 1000]);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is known of producers after a start is what the log says, whatever a snapshot file says. */
+/** The producer state after a restart matches the log, regardless of the snapshot files. */
 class ProducerSnapshotTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 2);
@@ -75,7 +75,7 @@ class ProducerSnapshotTest {
         };
     }
 
-    /** What all batches say, without any snapshot. */
+    /** Returns the state derived from all batches, without snapshots. */
     private Map<Long, List<String>> model() {
         final Map<Long, List<String>> all = new TreeMap<>();
         final ProducerHandler handler = learnInto(all);
@@ -93,7 +93,7 @@ class ProducerSnapshotTest {
                 batch.maxTimestamp());
     }
 
-    /** Appends as a broker does: the table is left when a segment begins. */
+    /** Appends like a broker, scheduling a snapshot at each roll. */
     private void produce(long producerId, int records, int leaderEpoch) {
         final BatchBuilder builder = new BatchBuilder(900);
         for (int i = 0; i < records; i++) {
@@ -150,7 +150,7 @@ class ProducerSnapshotTest {
         }
     }
 
-    // A clean stop, and one that was not: what lies before the newest snapshot is not read again.
+    // Batches before the newest snapshot are not read, after a clean or an unclean shutdown.
     @Test
     void shouldReadOnlyWhatFollowsTheSnapshot() throws Exception {
         fill(60);
@@ -210,7 +210,7 @@ class ProducerSnapshotTest {
         store.close();
     }
 
-    // A snapshot comes back that a truncation removed, and the log has grown past its offset on another branch.
+    // A snapshot removed by a truncation reappears after the log has diverged and grown past its offset.
     @Test
     void shouldNotBelieveASnapshotOfAnotherBranch() throws Exception {
         fill(20);
@@ -235,8 +235,8 @@ class ProducerSnapshotTest {
         store.close();
     }
 
-    // Old segments go, and with them the snapshots that nothing could prove any more; what the others remember of
-    // producers whose records are gone stays known (KAFKA-9144).
+    // Deleting segments deletes the snapshots that can no longer be verified. Later snapshots retain the producers of
+    // deleted records (KAFKA-9144).
     @Test
     void shouldKnowAProducerWhoseRecordsWereDeleted() throws Exception {
         produce(7, 2, 1);
@@ -251,8 +251,7 @@ class ProducerSnapshotTest {
         store.close();
     }
 
-    // Appends, truncations, deletions, clean and other stops at random: never anything that the log does not hold, and
-    // all of what it does.
+    // The state matches the log after random appends, truncations, deletions and restarts.
     @Test
     void shouldAgreeWithTheLogAfterAnyHistory() throws Exception {
         final long seed = Long.getLong("tidemark.snapshot.seed", 20261217L);
@@ -293,9 +292,8 @@ class ProducerSnapshotTest {
         store.close();
     }
 
-    // Kafka's reader takes the last batch of each producer out of our file, and its log, opened as cleanly closed, goes
-    // on where the producer stopped. We read the file that it leaves; nothing in that proves it, so the log is
-    // believed.
+    // Kafka restores each producer's last batch from a Tidemark snapshot. Kafka's snapshot cannot be verified, so
+    // Tidemark replays the log.
     @Test
     void shouldExchangeSnapshotsWithKafka() throws Exception {
         fill(30);

@@ -6,14 +6,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** What a broker keeps of idempotent producers, and leaves in the log for the next start: their last five batches. */
+/** Holds the last five batches of each idempotent producer, like a broker. */
 final class ProducerTable implements ProducerHandler {
     private static final int BATCHES_MAX = 5;
 
     private record Batch(
             long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp) {}
 
-    /** What was left, by offset. */
+    /** The scheduled snapshots, by offset. */
     final Map<Long, List<String>> left = new TreeMap<>();
 
     private final Map<Long, List<Batch>> batches = new TreeMap<>();
@@ -28,7 +28,7 @@ final class ProducerTable implements ProducerHandler {
         }
     }
 
-    /** Appends a batch as a broker does: the table is left when a segment begins. */
+    /** Appends like a broker, scheduling a snapshot at each roll. */
     void append(Log log, UnsafeBuffer batch, int leaderEpoch) {
         final long base = log.append(batch, 0, batch.capacity(), leaderEpoch);
         if (log.producers().isWantedAt(base)) {
@@ -47,7 +47,7 @@ final class ProducerTable implements ProducerHandler {
         });
     }
 
-    /** Leaves the table, which tells of all batches before an offset. */
+    /** Schedules a snapshot that covers all batches before the offset. */
     void leave(Log log, long offset) {
         log.producers()
                 .scheduleSnapshot(

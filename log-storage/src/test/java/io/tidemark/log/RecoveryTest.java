@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Folders that were not closed cleanly, or were damaged. */
+/** Tests recovery of corrupt or uncleanly closed directories. */
 class RecoveryTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(16 * 1024)
@@ -39,7 +39,7 @@ class RecoveryTest {
     @TempDir
     Path directory;
 
-    /** A copy of the folder of a log that is still open: what a SIGKILL leaves, since the page cache stays. */
+    /** Copies the directory of an open log, which gives its state after SIGKILL. */
     private Path killed(int records) throws IOException {
         try (Log log = Log.open(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < records; i++) {
@@ -102,7 +102,7 @@ class RecoveryTest {
         }
     }
 
-    // A SIGKILL costs nothing: everything appended is there, over several segments.
+    // SIGKILL loses no appended record in any segment.
     @Test
     void shouldKeepEverythingWhenTheProcessDies() throws IOException {
         final Path copy = killed(300);
@@ -149,7 +149,7 @@ class RecoveryTest {
         }
     }
 
-    // Bytes behind the torn batch must not come alive when the next batch fills the hole exactly.
+    // Stale bytes after a torn batch must not become valid when a new batch fills the gap exactly.
     @Test
     void shouldNotReviveWhatStoodBehindATornBatch() throws IOException {
         final Path copy = killed(20);
@@ -167,7 +167,7 @@ class RecoveryTest {
         }
     }
 
-    // D-04: damage below the recovery point is reported with file and position, and nothing is cut.
+    // D-04: corruption below the recovery point is reported with file and position, and nothing is truncated.
     @Test
     void shouldReportDamageBelowTheRecoveryPoint() throws IOException {
         final Path live = directory.resolve("live");
@@ -190,7 +190,8 @@ class RecoveryTest {
         assertEquals(size, Files.size(last));
     }
 
-    // D-04: the end of a process tears nothing in front of what it stored later, so that this is damage, forced or not.
+    // D-04: a process crash cannot tear a batch that precedes others, so this is corruption even if it was never
+    // flushed.
     @Test
     void shouldReportDamageInFrontOfWhatAKilledProcessStored() throws IOException {
         final Path copy = killed(300);
@@ -200,8 +201,8 @@ class RecoveryTest {
         assertTrue(String.valueOf(error.getMessage()).contains("followed by other records"), error.getMessage());
     }
 
-    // ST-05: a recovery point beyond the end of a log that ends cleanly is clamped, for the next start too: what is
-    // torn then, below the old recovery point, was never forced and is cut.
+    // ST-05: a recovery point beyond the log end is lowered durably. A later torn write below the old point is
+    // therefore truncated.
     @Test
     void shouldClampARecoveryPointBeyondTheEnd() throws IOException {
         final Path copy = killed(30);
@@ -224,8 +225,8 @@ class RecoveryTest {
         }
     }
 
-    /** A log with 20 records, all forced and noted, whose process was killed, and a byte of one changed. */
-    private Path damaged() throws IOException {
+    /** Returns a killed log with 20 flushed and checkpointed records, one of them corrupt. */
+    private Path corruptLog() throws IOException {
         final Path copy = directory.resolve("killed");
         try (Log log = Log.open(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < 20; i++) {
@@ -239,11 +240,11 @@ class RecoveryTest {
         return copy;
     }
 
-    // D-04: one wrong character in a file of recovery points does not make forced records a torn tail that is cut.
+    // D-04: a corrupt recovery point checkpoint does not cause flushed records to be truncated as a torn tail.
     @ParameterizedTest
     @ValueSource(strings = {KAFKAS_POINTS, POINTS})
     void shouldNotCutForcedRecordsWhenARecoveryPointIsCorrupt(String name) throws IOException {
-        final Path copy = damaged();
+        final Path copy = corruptLog();
         final String text = Files.readString(copy.resolve(name));
         assertTrue(text.startsWith("0\n1\nlog 0 20\n"), text);
         final long size = Files.size(lastSegment(copy));
@@ -256,10 +257,10 @@ class RecoveryTest {
         }
     }
 
-    // The same in a folder that a version used last which wrote Kafka's file only: ours is older, and not believed.
+    // The last run wrote only Kafka's checkpoint, so Tidemark's is stale and ignored.
     @Test
     void shouldBelieveKafkasRecoveryPointsAfterAVersionThatWroteNoOthers() throws IOException {
-        final Path copy = damaged();
+        final Path copy = corruptLog();
         final SystemFileSystem disk = new SystemFileSystem();
         final Path state = copy.resolve("tidemark.properties");
         final String text = String.valueOf(SmallFile.readSealed(disk, state));
@@ -269,8 +270,7 @@ class RecoveryTest {
         assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
     }
 
-    // D-08: the marker of a clean stop that somebody brings back from an earlier run is not believed, also where no
-    // broker counts incarnations.
+    // D-08: a clean shutdown marker restored from an earlier run is ignored, even without incarnations.
     @Test
     void shouldNotBelieveTheMarkerOfAnEarlierRun() throws IOException {
         final Path live = directory.resolve("live");
@@ -342,7 +342,7 @@ class RecoveryTest {
         }
     }
 
-    // ST-21: a longer temporary file that was left over does not show behind the new content.
+    // ST-21: no bytes of a longer leftover temporary file remain after the new content.
     @Test
     void shouldIgnoreLeftOverFiles() throws IOException {
         final Path copy = killed(30);
@@ -358,8 +358,7 @@ class RecoveryTest {
         assertEquals("0\n1\nlog 0 30\n", Files.readString(copy.resolve("recovery-point-offset-checkpoint")));
     }
 
-    // ST-21: what cannot be written to is named, whether it is a folder or, for users other than root, forbidden; with
-    // that out of the way, everything is there.
+    // ST-21: the error names the directory or read-only file that blocks the write. No data is lost.
     @Test
     void shouldNameALeftOverFileThatItCannotReplace() throws IOException {
         final Path copy = killed(30);
@@ -378,7 +377,7 @@ class RecoveryTest {
         assertEquals("0\n1\nlog 0 30\n", Files.readString(copy.resolve("recovery-point-offset-checkpoint")));
     }
 
-    /** What is said, with all causes, when the log cannot be opened and closed; else it has all records. */
+    /** Returns the messages of a failed open or close, with causes; otherwise verifies the records. */
     private static String problemOfOpening(Path store) {
         try (Log log = Log.open(store, SMALL)) {
             assertEquals(expected(0, 30), records(log, 0));

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records are kept for ten hours, whatever the wall clock shows to the runs of a store and gives to its files. */
+/** Records are retained for ten hours, regardless of the wall clock and file times. */
 class RetentionClockTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
@@ -73,7 +73,7 @@ class RetentionClockTest {
         }
     }
 
-    /** Nothing goes in the ninth hour, and everything has gone in the thirteenth. */
+    /** Asserts that nothing is deleted by the ninth hour, and everything by the thirteenth. */
     private void assertKeptForTenHours(LogStore store, Log log, int hoursBefore) {
         pass(store, Duration.ZERO);
         assertEquals(0, log.logStartOffset());
@@ -100,8 +100,7 @@ class RetentionClockTest {
         }
     }
 
-    // D-10, ST-23: what was stored while the clock stood in the past, or the future, is as old as it is when it is
-    // right.
+    // D-10, ST-23: records stored under a wrong clock keep their true age once it is corrected.
     @ParameterizedTest
     @ValueSource(ints = {1, -1})
     void shouldNotBelieveTheTimesOfFilesFromAWrongClock(int sign) {
@@ -128,9 +127,8 @@ class RetentionClockTest {
         }
     }
 
-    // A run an hour, with a record each: there are always those of the last ten hours, and few older ones. Time between
-    // the runs counts while the machine stays up. The rest is lost with each start of the machine, which must not
-    // count.
+    // One run and one record per hour: the last ten hours are always retained, and little more. Time between runs
+    // counts only if the machine did not reboot.
     @ParameterizedTest
     @CsvSource({"60,0,CLOSE", "1,59,CLOSE", "60,0,KILL", "1,59,KILL", "60,600,RESTART", "60,600,FAIL"})
     void shouldDeleteInTimeWithARestartEachHour(int openMinutes, int closedMinutes, String end) {
@@ -153,7 +151,7 @@ class RetentionClockTest {
         }
     }
 
-    // A folder that comes from somebody else, or from a version that noted no times, begins to age with its first use.
+    // A directory from Kafka, or from a version that stored no times, starts aging at its first use.
     @Test
     void shouldCountTheAgeOfForeignFilesFromTheFirstUse() throws IOException {
         try (LogStore store = open()) {

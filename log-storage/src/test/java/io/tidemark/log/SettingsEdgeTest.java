@@ -13,7 +13,7 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every numeric setting at its edges: refused by its name, or a log that does its work with it. */
+/** Each boundary value of a numeric setting either works or is rejected with the setting's name. */
 class SettingsEdgeTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 2);
@@ -28,7 +28,7 @@ class SettingsEdgeTest {
         return LogConfig.builder().segmentBytes(4096).batchBytesMax(1024);
     }
 
-    /** Makes, appends, restarts, retains, deletes, closes. */
+    /** Creates, appends to, reopens, deletes and closes a log, with retention. */
     private void use(LogConfig config, LogStoreConfig storeConfig, String what) {
         final Path own = directory.resolve("log-" + logs++);
         final TestTime time = new TestTime();
@@ -97,11 +97,11 @@ class SettingsEdgeTest {
         }
     }
 
-    // ST-27: whatever number a setting of a log has, it is refused by name, or the log works and closes.
+    // ST-27
     @Test
     void shouldRejectOrObeyEverySettingOfALog() {
         final int most = Integer.MAX_VALUE;
-        // The fitting batch size first: else it would be that which is refused.
+        // Sets a batch size that fits, so that it is not the rejected setting.
         tryInts(
                 "segmentBytes",
                 1024,
@@ -130,7 +130,7 @@ class SettingsEdgeTest {
         assertTrue(rejected > 25 && logs > 20, () -> "refused=" + rejected + ", logs=" + logs);
     }
 
-    // ST-27: a segment smaller than one batch cannot be set, and a batch that is too large is refused by its size.
+    // ST-27: the segment size must hold one batch, and oversized batches are rejected.
     @Test
     void shouldRejectASegmentSmallerThanABatch() {
         assertRejected(
@@ -143,7 +143,7 @@ class SettingsEdgeTest {
         }
     }
 
-    // ST-27: the same for the settings of a whole folder.
+    // ST-27
     @Test
     void shouldRejectOrObeyEverySettingOfAStore() {
         for (final int count : new int[] {-1, 0, 1, LogStoreConfig.MAPPINGS_MAX, LogStoreConfig.MAPPINGS_MAX + 1}) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** the maintenance of a log that is used alone does not end without a word. */
+/** the maintenance thread of a standalone log never stops silently. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StandaloneLogRunnerTest {
     @TempDir
@@ -30,7 +30,7 @@ class StandaloneLogRunnerTest {
                 .toList();
     }
 
-    // A host interrupts all threads it finds. The one of the log sleeps again, which it cannot while interrupted.
+    // The host interrupts all threads. The maintenance thread must clear the flag to park again.
     @Test
     void shouldGoOnAfterAnInterrupt() {
         final Set<Thread> others = Set.copyOf(threads());
@@ -51,7 +51,7 @@ class StandaloneLogRunnerTest {
                 threads().stream().filter(each -> !others.contains(each)).toList());
     }
 
-    // After an Error nobody knows what was left undone: the log says so, to everybody who appends.
+    // The state is unknown after an Error, so all later appends fail.
     @Test
     void shouldFailTheLogAfterAnError() {
         final FaultyFileSystem disk = new FaultyFileSystem();

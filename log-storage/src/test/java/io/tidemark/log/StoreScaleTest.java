@@ -25,10 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Many logs in one folder: what they cost while they are idle, when they are opened, and when they are recovered. */
+/** Tests the cost of keeping, opening and recovering many logs in one directory. */
 class StoreScaleTest {
     private static final UUID TOPIC = new UUID(4, 2);
-    /** The file system of the tests looks at whole files when it forces them. */
+    /** Small segments, because the test file system reads the whole file at each fsync. */
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(1 << 18).batchBytesMax(1 << 18).build();
 
@@ -78,7 +78,7 @@ class StoreScaleTest {
         }
     }
 
-    /** The greatest disk use of a folder of a log, in KiB. */
+    /** Returns the largest disk usage of any log directory, in KiB. */
     private long diskUseMax() throws IOException {
         final Process process = new ProcessBuilder("du", "-k", "-d1", directory.toString()).start();
         long greatest = 0;
@@ -92,7 +92,7 @@ class StoreScaleTest {
         return greatest;
     }
 
-    // ST-06: what makes a new log survive a power failure waits for its first flush, so that 9000 can be made at once.
+    // ST-06: a new log's fsyncs are deferred to its first flush, so that 9000 logs can be created quickly.
     @Test
     void shouldForceLittleWhileManyLogsAreMade() {
         final int logs = 9000;
@@ -155,7 +155,7 @@ class StoreScaleTest {
         }
     }
 
-    // Logs of one owner that was not told and never asks are still bounded, when it appends to others.
+    // The limits also hold if the owner has no listener and only appends to other logs.
     @Test
     void shouldLetAnOwnerGiveBackWhatItDoesNotUse() throws Exception {
         try (LogStore store = open()) {
@@ -231,7 +231,7 @@ class StoreScaleTest {
         }
     }
 
-    // Unclean logs are recovered by several threads; the listener hears of each, and of the one that is damaged.
+    // The listener is notified of each recovered log and of the corrupt one.
     @Test
     void shouldRecoverSeveralLogsAtOnce() throws Exception {
         final LogStore killed = open();
@@ -287,7 +287,6 @@ class StoreScaleTest {
         }
     }
 
-    // What a recovery would do can be seen without doing it.
     @Test
     void shouldTellWhatARecoveryWouldDoWithoutChangingAnything() throws IOException {
         final LogStore killed = open();
@@ -332,7 +331,7 @@ class StoreScaleTest {
         }
     }
 
-    // A marker of a clean stop that belongs to another life of the folder proves nothing.
+    // A clean shutdown marker from another incarnation is ignored.
     @Test
     void shouldNotBelieveTheCleanStopOfAnotherIncarnation() throws IOException {
         try (LogStore store = open()) {

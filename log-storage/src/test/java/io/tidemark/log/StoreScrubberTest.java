@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Closed segments are read again: what the disk has damaged is found, and nothing else is taken for damage. */
+/** The scrubber finds corruption in closed segments, without false positives. */
 class StoreScrubberTest {
     private static final Duration INTERVAL = Duration.ofDays(1);
     private static final int STEPS = 100;
@@ -41,7 +41,7 @@ class StoreScrubberTest {
     private final TestTime time = new TestTime();
     private final FaultyFileSystem disk = new FaultyFileSystem();
 
-    /** What is read first follows from the time, so that it is the same in each run. */
+    /** Fixes the time, which determines where scrubbing starts. */
     private LogStore open(Path data, Duration interval) {
         return LogStore.open(
                 data,
@@ -64,7 +64,7 @@ class StoreScrubberTest {
         }
     }
 
-    /** So long that everything was read once, whatever was read first. */
+    /** Runs long enough to scrub every segment from any starting point. */
     private void maintainForAnInterval(LogStore store) {
         for (int i = 0; i < STEPS + 10; i++) {
             maintain(store);
@@ -80,8 +80,8 @@ class StoreScrubberTest {
         }
     }
 
-    // D-03, D-04: a byte of any field of a batch, those outside of its checksum too. The owner is told what is damaged,
-    // and where.
+    // D-03, D-04: covers every batch field, including those outside the checksum. The error gives the field and
+    // position.
     @Test
     void shouldFailALogWhenAByteOfAClosedSegmentIsFlipped() throws IOException {
         final Path whole = directory.resolve("whole");
@@ -104,7 +104,7 @@ class StoreScrubberTest {
                 final Throwable failed = assertInstanceOf(CorruptLogException.class, rejected.getCause());
                 final Throwable corruption = assertInstanceOf(CorruptLogException.class, failed.getCause());
                 final String text = String.valueOf(corruption.getMessage());
-                // A wrong offset or epoch may fit, and show by the next batch.
+                // A wrong offset or epoch may be detected only at the next batch.
                 assertTrue(
                         text.contains("file=" + file + ", position=" + 3 * size + ", offset=3, ")
                                 || (at < 16 && text.contains("file=" + file + ", position=" + 4 * size + ", ")),
@@ -116,7 +116,7 @@ class StoreScrubberTest {
         }
     }
 
-    // Files that somebody cut or deleted, and places that the disk cannot read.
+    // Truncated files, deleted files and read errors.
     @Test
     void shouldFailALogWhoseClosedSegmentCannotBeRead() throws IOException {
         final Path data = directory.resolve("data");
@@ -147,7 +147,7 @@ class StoreScrubberTest {
         }
     }
 
-    // A place that can be read at the second attempt is no damage, and neither is a file that cannot be opened now.
+    // Transient read and open errors are not corruption.
     @Test
     void shouldNotFailALogForAGlance() throws IOException {
         try (LogStore store = open(directory, INTERVAL)) {
@@ -171,7 +171,7 @@ class StoreScrubberTest {
         }
     }
 
-    // The disk is read evenly: everything once in an interval, nothing at once, and nothing when that is switched off.
+    // Reads are spread evenly over the interval, and stop when scrubbing is disabled.
     @Test
     void shouldReadNoFasterThanTheIntervalAsks() {
         try (LogStore store = open(directory, INTERVAL)) {
@@ -188,7 +188,7 @@ class StoreScrubberTest {
                 assertTrue(read <= asked + 4096 && read >= asked - 3 * 4096, "step=" + i + ", read=" + read);
                 assertEquals(read, store.scrubbedBytes() - scrubbed);
             }
-            // A host that did not run for long does not make up for it.
+            // There is no catch-up burst after a long pause.
             time.pass(INTERVAL.multipliedBy(3));
             final long paused = disk.readBytes();
             while (store.maintain() > 0) {
@@ -206,19 +206,19 @@ class StoreScrubberTest {
         }
     }
 
-    // A process that is stopped after a tenth of the interval, again and again, reads everything nevertheless.
+    // All segments are scrubbed even if each process runs for only a tenth of the interval.
     @Test
     void shouldGetToTheLastSegmentAlthoughNoProcessLivesForAnInterval() throws IOException {
-        final Path damaged =
+        final Path corrupt =
                 directory.resolve(new TopicPartition("t", 3).toString()).resolve(FIRST);
         try (LogStore store = open(directory, Duration.ZERO)) {
             for (int i = 0; i < 5; i++) {
                 fill(store.openLog(new TopicPartition("t", i), TOPIC, SMALL), 60);
             }
         }
-        flip(damaged, 1000);
+        flip(corrupt, 1000);
         boolean isFound = false;
-        for (int life = 0; life < 100 && !isFound; life++) {
+        for (int run = 0; run < 100 && !isFound; run++) {
             try (LogStore store = open(directory, INTERVAL)) {
                 final List<Log> logs = new ArrayList<>();
                 for (int i = 0; i < 5; i++) {
@@ -235,7 +235,7 @@ class StoreScrubberTest {
         assertTrue(isFound);
     }
 
-    // Files of truncated segments are gone before the log says so.
+    // Truncation deletes files before it updates the log's view.
     @Test
     void shouldNotAccuseALogWhileItIsTruncated() throws InterruptedException {
         final AtomicBoolean isTruncating = new AtomicBoolean();
@@ -279,7 +279,7 @@ class StoreScrubberTest {
         }
     }
 
-    // Segments go in every way while they are read: none of them is taken for damaged.
+    // Segments that are removed during a scrub are not reported as corrupt.
     @Test
     void shouldNeverAccuseAHealthyLog() {
         for (long seed = 1; seed <= 3; seed++) {

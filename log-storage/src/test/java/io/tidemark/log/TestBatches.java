@@ -36,7 +36,7 @@ final class TestBatches {
         return replicated(baseOffset, epoch, batch(values));
     }
 
-    /** Gives a batch what its leader gives it. */
+    /** Sets the offset and epoch, as a leader does. */
     static UnsafeBuffer replicated(long baseOffset, int epoch, UnsafeBuffer batch) {
         batch.putLong(0, baseOffset, java.nio.ByteOrder.BIG_ENDIAN);
         batch.putInt(12, epoch, java.nio.ByteOrder.BIG_ENDIAN);

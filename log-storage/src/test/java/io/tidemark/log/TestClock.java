@@ -16,7 +16,7 @@ final class TestClock {
         timeMs = time;
     }
 
-    /** A store on the machine's file system that goes by this clock. */
+    /** Opens a store on the real file system with this clock. */
     LogStore store(Path directory) {
         return LogStore.open(
                 directory, LogStoreConfig.defaults(), new SystemFileSystem(), () -> timeMs, SystemNanoClock.INSTANCE);

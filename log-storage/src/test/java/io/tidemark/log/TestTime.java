@@ -5,7 +5,7 @@ import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemEpochClock;
 
-/** Two clocks that go on when told; the wall clock begins at the machine's, as files have its times, and may jump. */
+/** Two manually advanced clocks. The wall clock starts at the real time, to match file times, and can jump. */
 final class TestTime {
     private final long startMs = SystemEpochClock.INSTANCE.time();
     private long passedNs;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Looking for offsets by time, beside a plain list of timestamps; before and after restarts and truncations. */
+/** Compares timestamp lookups with a list, across restarts and truncations. */
 class TimestampLookupTest {
     private static final LogConfig SMALL = LogConfig.builder()
             .segmentBytes(1024)
@@ -64,8 +64,8 @@ class TimestampLookupTest {
         assertEquals(all.stream().max(Long::compare).orElse(-1L), log.maxTimestamp());
     }
 
-    // ST-39, D-09: unordered timestamps over several segments with the greatest one in two of them; then a truncation
-    // in the middle; a clean restart and one after a kill; every time the same answers.
+    // ST-39, D-09: timestamps are unordered, with the maximum in two segments. Results stay correct after a truncation,
+    // a clean restart and a kill.
     @Test
     void shouldFindTheFirstRecordThatIsNotOlder() throws IOException {
         final Path live = directory.resolve("live");
@@ -119,7 +119,7 @@ class TimestampLookupTest {
         assertTrue(files >= 3);
     }
 
-    // A batch is looked into, whatever its codec: the answer is a record, not the first of its batch.
+    // With every codec, the result is the exact record and not the start of its batch.
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldLookIntoBatches(Compression compression) {
@@ -138,7 +138,7 @@ class TimestampLookupTest {
         }
     }
 
-    // With the time of the append all records of a batch have the same one.
+    // With APPEND_TIME, all records of a batch share one timestamp.
     @Test
     void shouldFindBatchesByTheTimeOfTheirAppend() {
         final TestClock clock = new TestClock(1000);
@@ -158,7 +158,7 @@ class TimestampLookupTest {
         }
     }
 
-    // ST-23: a time that lies too far from the log's clock, on either side, gives way to that of the append.
+    // ST-23: a timestamp too far from the clock, in either direction, is replaced by the append time.
     @Test
     void shouldReplaceTimesThatLieTooFarFromTheClock() {
         final LogConfig config = LogConfig.builder()

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Folders that no run of this build leaves, and names that are easily mistaken for others. */
+/** Tests directories that this version never writes, and ambiguous names. */
 class UnusualDirectoriesTest {
     private static final LogConfig SMALL =
             LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
@@ -49,8 +49,8 @@ class UnusualDirectoriesTest {
         return bytes;
     }
 
-    // ST-02: a segment of another build holds an offset that no index entry can hold; both records are found, and
-    // retention goes on in the 49 other logs of the folder.
+    // ST-02: an imported segment has an offset too large for an index entry. Both records are found, and retention
+    // continues in the other 49 logs.
     @Test
     void shouldOpenASegmentWhoseOffsetsAreTooFarFromItsBase() throws IOException {
         final long far = (1L << 31) + 5;
@@ -101,7 +101,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // A file that somebody cut before the first append is not made long again with zeros in it.
+    // A file that was truncated externally before the first append is not padded with zeros.
     @Test
     void shouldNotAppendBehindBytesThatAreGone() throws IOException {
         try (Log log = Log.open(directory, SMALL)) {
@@ -120,7 +120,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // ST-14: many readers at once are the first to need the indexes and mappings, while the log goes on.
+    // ST-14: readers race to load indexes and mappings during appends.
     @Test
     void shouldLoadIndexesOnceForRacingReaders() throws Exception {
         try (Log log = Log.open(directory, SMALL)) {
@@ -166,7 +166,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // ST-28: names that look like others are found again as what they are.
+    // ST-28: ambiguous directory names are parsed correctly.
     @Test
     void shouldFindLogsOfConfusingNamesAgain() {
         final List<TopicPartition> partitions = new ArrayList<>();
@@ -192,7 +192,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // F23: on a file system that ignores case, a topic does not get the folder of another one, nor is that moved away.
+    // F23: on a case-insensitive file system, a topic neither uses nor quarantines another topic's directory.
     @Test
     void shouldRejectANameThatTheFileSystemTakesForAnother() {
         final FileSystem ignoringCase = (FileSystem) Proxy.newProxyInstance(
@@ -234,14 +234,14 @@ class UnusualDirectoriesTest {
         }
     }
 
-    /** What somebody takes from the folder. */
+    /** The files that are removed. */
     private enum Taken {
         NOTHING,
         LAST_SEGMENT,
         ALL_SEGMENTS,
         ALL_OF_THE_LOG,
-        FOLDER,
-        /** Damages both files, and changes nothing else. */
+        DIRECTORY,
+        /** Corrupts both checkpoints and removes nothing. */
         RECOVERY_POINTS;
 
         boolean includes(Path file) {
@@ -250,19 +250,18 @@ class UnusualDirectoriesTest {
                 case NOTHING, RECOVERY_POINTS -> false;
                 case LAST_SEGMENT -> name.endsWith(".log") && !Files.exists(next(file));
                 case ALL_SEGMENTS -> name.endsWith(".log");
-                case ALL_OF_THE_LOG, FOLDER -> true;
+                case ALL_OF_THE_LOG, DIRECTORY -> true;
             };
         }
 
-        /** The segment behind one of ten records. */
+        /** Returns the segment that follows one of ten records. */
         private static Path next(Path file) {
             final long base = Long.parseLong(file.getFileName().toString().substring(0, 20));
             return file.resolveSibling(String.format("%020d.log", base + 10));
         }
     }
 
-    // ST-29, D-04: where forced records are missing, the log opens with what is left, and this folder does not count as
-    // intact any more; where nothing is missing, it does.
+    // ST-29, D-04: if flushed records are missing, the log opens with the rest, but the directory is no longer intact.
     @ParameterizedTest
     @EnumSource
     void shouldNotCountAsIntactWhenForcedRecordsAreMissing(Taken taken) throws IOException {
@@ -284,7 +283,7 @@ class UnusualDirectoriesTest {
                 }
             }
         }
-        if (taken == Taken.FOLDER) {
+        if (taken == Taken.DIRECTORY) {
             Files.delete(directory.resolve("orders-0"));
         }
         if (taken == Taken.RECOVERY_POINTS) {
@@ -298,9 +297,9 @@ class UnusualDirectoriesTest {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             final Log log = store.openLog(partition, topic, SMALL);
             assertEquals(left, log.logEndOffset());
-            // Of a log without any file nobody knows that it is the same one.
+            // A log without files cannot be identified as the same log.
             assertEquals(
-                    taken == Taken.ALL_OF_THE_LOG || taken == Taken.FOLDER ? 0 : 40 - left,
+                    taken == Taken.ALL_OF_THE_LOG || taken == Taken.DIRECTORY ? 0 : 40 - left,
                     log.recoveryReport().lostOffsets());
             assertEquals(since, store.life().beginIncarnation(6));
             assertEquals(since, store.life().storedSince());
@@ -336,7 +335,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // The same after a clean stop, where nobody could be refused: the folder does not say whose it is, or is gone.
+    // After a clean shutdown, the log's directory is missing or has no topic id, so opening it cannot be rejected.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldNotCountAsIntactWhenAClosedLogWasEmptied(boolean isGone) throws IOException {
@@ -362,8 +361,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // A failure of power took the topic id, but not all of the rest. Who made the log may not have it any more, so
-    // nobody would ask for it by its name.
+    // A power failure lost the topic id but not the other files. The broker may never open this log by name again.
     @Test
     void shouldMoveALogOutOfTheWayThatDoesNotSayWhoseItIs() throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
@@ -382,7 +380,7 @@ class UnusualDirectoriesTest {
         }
     }
 
-    // ST-29, ST-12: folders without segments, orphans and strangers do not keep a store from starting.
+    // ST-29, ST-12: directories without segments, orphaned files and unknown files do not prevent startup.
     @Test
     void shouldStartWithDirectoriesThatACrashLeft() throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
@@ -412,7 +410,7 @@ class UnusualDirectoriesTest {
         }
         assertTrue(Files.exists(log.resolve("stranger")));
         try (Stream<Path> files = Files.list(directory)) {
-            // An empty folder was never a log and goes; one with somebody's file in it is kept, out of the way.
+            // An empty directory is deleted; one with an unknown file is quarantined.
             final List<Path> strays =
                     files.filter(file -> file.toString().endsWith("-stray")).toList();
             assertEquals(1, strays.size(), strays.toString());

@@ -6,21 +6,17 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The file system of the machine, which counts what is read of segments other than through mappings. Any
- * thread. */
+/** Wraps the real file system and counts segment bytes read other than through mappings. Thread-safe. */
 public final class CountingFileSystem {
     private final AtomicLong bytes = new AtomicLong();
     private final FileSystem fileSystem = wrap(FileSystem.class, new SystemFileSystem(), false);
 
-    /** Begins at nothing. */
     public CountingFileSystem() {}
 
-    /** To be given to a store. */
     public FileSystem fileSystem() {
         return fileSystem;
     }
 
-    /** Bytes that were read of files with batches. */
     public long segmentBytesRead() {
         return bytes.get();
     }

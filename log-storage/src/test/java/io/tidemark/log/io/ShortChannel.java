@@ -9,7 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.SplittableRandom;
 
-/** F17: a channel that reads and writes less than it is asked to, down to nothing, as a system may. */
+/** F17: a channel with short reads and writes, including empty ones. */
 final class ShortChannel extends FileChannel {
     private static final int BYTES_MAX = 7;
 
@@ -21,7 +21,6 @@ final class ShortChannel extends FileChannel {
         this.random = random;
     }
 
-    /** What is passed on of a buffer. */
     private ByteBuffer some(ByteBuffer all) {
         return all.slice(all.position(), Math.min(all.remaining(), random.nextInt(BYTES_MAX + 1)));
     }
@@ -70,7 +69,7 @@ final class ShortChannel extends FileChannel {
         inner.close();
     }
 
-    // What a ChannelHandle does not use.
+    // ChannelHandle does not use the remaining methods.
 
     @Override
     public int read(ByteBuffer target) {

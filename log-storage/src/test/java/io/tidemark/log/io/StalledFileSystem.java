@@ -8,15 +8,12 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 
-/** Holds up calls to some files of another file system until it is told to let them go. Any thread. */
+/** Blocks calls on selected files until released. Thread-safe. */
 public final class StalledFileSystem {
-    /** What is held up. */
+    /** The operation to block. */
     public enum Call {
-        /** The making of a new file. */
         CREATE,
-        /** The force of a file. */
         FORCE,
-        /** A write to a file. */
         WRITE
     }
 
@@ -26,14 +23,12 @@ public final class StalledFileSystem {
     private final CountDownLatch stalled = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
-    /** Holds up the calls of a kind to the files that fit. */
     public StalledFileSystem(FileSystem below, Call call, Predicate<Path> files) {
         this.below = below;
         this.call = call;
         this.files = files;
     }
 
-    /** The file system to be used. */
     public FileSystem fileSystem() {
         return proxy(FileSystem.class, (method, arguments) -> {
             if (!method.getName().equals("open")) {
@@ -64,17 +59,16 @@ public final class StalledFileSystem {
         released.await();
     }
 
-    /** Waits until a call is held up. */
+    /** Waits until a call is blocked. */
     public void awaitStall() throws InterruptedException {
         stalled.await();
     }
 
-    /** Lets go what is held up, and all that comes. */
+    /** Releases blocked and future calls. */
     public void release() {
         released.countDown();
     }
 
-    /** What a proxy does. */
     @FunctionalInterface
     private interface Action {
         Object run(Method method, Object[] arguments) throws Throwable;

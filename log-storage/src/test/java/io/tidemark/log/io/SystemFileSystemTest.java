@@ -25,7 +25,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The machine's file system, where it is not what its users expect. */
+/** Tests the real file system under interrupts, short I/O and replaced files. */
 class SystemFileSystemTest {
     private final FileSystem fileSystem = new SystemFileSystem();
 
@@ -46,7 +46,7 @@ class SystemFileSystemTest {
         return target.array();
     }
 
-    // ST-31: an interrupted caller gets its bytes, stays interrupted, and nobody else's file is closed.
+    // ST-31: an interrupted call completes, keeps the flag, and closes no other thread's file.
     @Test
     void shouldServeAnInterruptedCaller() throws IOException {
         try (FileHandle file = fileSystem.open(directory.resolve("file"), OpenMode.CREATE)) {
@@ -66,7 +66,7 @@ class SystemFileSystemTest {
         }
     }
 
-    // ST-31: interrupts that arrive in the middle of a call of somebody else.
+    // ST-31: interrupts arrive during another thread's call.
     @Test
     void shouldSurviveInterruptsInTheMiddleOfCalls() throws Exception {
         final byte[] content = new byte[1 << 20];
@@ -125,7 +125,7 @@ class SystemFileSystemTest {
                         .toList());
     }
 
-    // F17: a system may read and write less than it is asked to; a file ends where it ends.
+    // F17: short reads and writes are continued, up to the end of the file.
     @Test
     void shouldGoOnUntilAllIsWrittenAndRead() throws IOException {
         for (long seed = 1; seed <= 20; seed++) {
@@ -144,7 +144,6 @@ class SystemFileSystemTest {
         }
     }
 
-    // What the caller closed stays closed.
     @Test
     void shouldNotOpenAClosedFileAgain() throws IOException {
         final FileHandle file = fileSystem.open(directory.resolve("file"), OpenMode.CREATE);
@@ -154,7 +153,7 @@ class SystemFileSystemTest {
         assertThrows(ClosedChannelException.class, () -> file.read(ByteBuffer.allocate(1), 0));
     }
 
-    // A file of another content under the same name is not taken for the one that was open.
+    // Reopening detects that the file was replaced.
     @Test
     void shouldNotTakeAnotherFileForTheOneThatWasOpen() throws IOException {
         final Path path = directory.resolve("file");

@@ -40,14 +40,14 @@ class RetentionPolicyTest {
         return new Outcome(log, RetentionPolicy.decide(log, new RetentionRules(ageMaxMs, bytesMax), nowMs));
     }
 
-    /** A decision, and where it lets the log begin. */
+    /** A decision and the resulting log start offset. */
     private record Outcome(int dropped, long startOffset, boolean rollsActive) {
         Outcome(LogFacts log, RetentionDecision decision) {
             this(decision.dropped(), log.startOffsetWithout(decision.dropped()), decision.rollsActive());
         }
     }
 
-    // The age counts from the last record of a segment, and the oldest goes first: a young one keeps what is behind it.
+    // Age counts from a segment's last record. Deletion stops at the first unexpired segment.
     @Test
     void shouldDeleteExpiredSegmentsUpToTheFirstYoungOne() {
         assertEquals(new Outcome(2, 200, false), decide(aged(0, 10, 70, 20, 90), 50, ALL, 100));
@@ -55,7 +55,7 @@ class RetentionPolicyTest {
         assertEquals(new Outcome(1, 100, false), decide(aged(0, 10, 70, 20, 90), 100, ALL, 100));
     }
 
-    // ST-26: a log that nobody appends to does not keep its last records for ever.
+    // ST-26: the last records of an idle log also expire.
     @Test
     void shouldRollTheActiveSegmentWhenItIsExpiredToo() {
         assertEquals(new Outcome(1, 100, true), decide(aged(0, 10), 50, ALL, 60));
@@ -64,7 +64,7 @@ class RetentionPolicyTest {
         assertEquals(new Outcome(0, 7, false), decide(empty, 50, ALL, 1000));
     }
 
-    // ST-22, D-10: nothing at or above the high watermark goes, whatever the rule.
+    // ST-22, D-10: no rule deletes records at or above the high watermark.
     @Test
     void shouldKeepWhatIsNotBelowTheHighWatermark() {
         final SegmentFacts[] segments = {
@@ -109,7 +109,7 @@ class RetentionPolicyTest {
         assertEquals(3, decide(log, ALL, 0, 0).dropped());
     }
 
-    // ST-24: with rules that overlap in any way, the second look at the same time finds nothing more to delete.
+    // ST-24: with any combination of rules, a second check at the same time deletes nothing.
     @Test
     void shouldFindNothingMoreAtTheSecondLook() {
         final long seed = Long.getLong("tidemark.seed", 24);
@@ -137,8 +137,8 @@ class RetentionPolicyTest {
         }
     }
 
-    // The cap of a store takes the oldest segment of all logs first, never an uncommitted one; and the active ones are
-    // rolled when they take more than half of it.
+    // The store's size limit deletes the oldest committed segment of any log first. Active segments roll when they use
+    // more than half of the limit.
     @Test
     void shouldDeleteTheOldestOfAllLogsAboveTheCap() {
         final LogFacts one = aged(50, 60, 70);
@@ -160,7 +160,7 @@ class RetentionPolicyTest {
         assertEquals(some, RetentionPolicy.capped(logs, some, 70));
     }
 
-    // An active segment that takes no more than its part is not rolled for those that do.
+    // Only active segments that exceed their share are rolled.
     @Test
     void shouldRollLargeActiveSegmentsOnly() {
         final List<LogFacts> logs = new ArrayList<>();
@@ -173,7 +173,7 @@ class RetentionPolicyTest {
         assertEquals(none, RetentionPolicy.capped(logs, none, 200));
         assertEquals(List.of(nothing, roll, nothing, nothing), RetentionPolicy.capped(logs, none, 199));
         assertEquals(List.of(nothing, roll, roll, nothing), RetentionPolicy.capped(logs, none, 100));
-        // What goes by its age does not count.
+        // Expired segments do not count towards the limit.
         assertEquals(
                 List.of(nothing, roll, nothing, nothing),
                 RetentionPolicy.capped(logs, List.of(nothing, roll, nothing, nothing), 120));

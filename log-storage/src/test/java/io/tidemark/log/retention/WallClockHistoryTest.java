@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Times of files by a wall clock that is set now and then. */
+/** Tests file ages under a wall clock that jumps. */
 class WallClockHistoryTest {
     private static final long MINUTE = 60_000;
     private static final long HOUR = 60 * MINUTE;
     private static final long YEAR = 365 * 24 * HOUR;
 
-    // D-10: whatever the wall clock did, no file is taken for older than it is; and where it showed every time once
-    // only, none for younger by more than two minutes.
+    // D-10: ages are never overestimated. If the clock never repeats a time, they are underestimated by at most two
+    // minutes.
     @Test
     void shouldNeverTakeAFileForOlderThanItIs() {
         final long seed = Long.getLong("tidemark.seed", 23);
@@ -50,7 +50,7 @@ class WallClockHistoryTest {
         }
     }
 
-    // What was changed while nobody used the store was found by the run after it.
+    // A file modified while the store was closed is dated to the next start.
     @Test
     void shouldPlaceWhatItDidNotSeeAtTheNextStart() {
         final WallClockHistory history =
@@ -63,7 +63,7 @@ class WallClockHistoryTest {
         assertEquals(7, WallClockHistory.NONE.timeOf(YEAR, 7));
     }
 
-    // A clock that goes on as before needs no entry; the oldest of too many goes, and its files become younger by it.
+    // Only a clock jump adds an entry. Evicting the oldest entry lowers the age of its files.
     @Test
     void shouldForgetTheOldestOfTooManyEntries() {
         WallClockHistory history = WallClockHistory.NONE.with(0, YEAR);
@@ -78,7 +78,6 @@ class WallClockHistoryTest {
         assertEquals(WallClockHistory.ENTRIES_MAX, history.encode().split(",", -1).length);
     }
 
-    // A text that is none of ours is refused.
     @Test
     void shouldRejectAnythingButPairsOfNumbers() {
         for (final String text : List.of("1", "1@2,3", "a@b", ",", "1@2,")) {

@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pages of indexes that are filled again. */
+/** Tests the reuse of index pages. */
 class IndexMemoryTest {
     private static final int PAGE = IndexMemory.PAGE_LONGS;
 
@@ -66,7 +66,7 @@ class IndexMemoryTest {
         assertEquals(PAGE, again.length);
     }
 
-    // Twice in use at once would be two indexes in one.
+    // A page that was freed twice would be shared by two indexes.
     @Test
     void shouldTakePagesBackOnce() {
         final IndexEntries entries = filled(2 * PAGE, 1);
@@ -76,7 +76,7 @@ class IndexMemoryTest {
         assertNotSame(memory.take(), memory.take());
     }
 
-    // What was large once does not keep its memory for ever.
+    // The pool shrinks after a peak.
     @Test
     void shouldKeepSomePagesOnly() {
         memory.giveBack(filled(2048 * PAGE, 1), List.of());
@@ -85,7 +85,7 @@ class IndexMemoryTest {
         assertEquals(2048, memory.freePages());
     }
 
-    // The segment tells the memory of every mapping that somebody may look through, also of one that was dropped.
+    // Pages are retained while any mapping of the segment is leased, including an evicted one.
     @Test
     void shouldKeepTheIndexOfASegmentThatIsLeased() throws IOException {
         final LogConfig config = LogConfig.builder()
@@ -94,19 +94,19 @@ class IndexMemoryTest {
                 .indexIntervalBytes(1)
                 .build();
         final MappingCache cache = new MappingCache(1, 0);
-        final SegmentDirectory folder =
+        final SegmentDirectory segments =
                 new SegmentDirectory(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
         long second = 0;
         try (Log log = Log.open(directory, config)) {
-            while (second == 0 || Files.notExists(folder.path(second, SegmentFileName.LOG))) {
+            while (second == 0 || Files.notExists(segments.path(second, SegmentFileName.LOG))) {
                 second = log.append(new byte[1]);
             }
         }
-        final Segment first = closed(folder, 0);
+        final Segment first = closed(segments, 0);
         final MappedFile lease = Objects.requireNonNull(first.acquire());
         assertTrue(first.positionOf(lease.buffer(), second - 1, first.size()) > 0);
 
-        final Segment next = closed(folder, second);
+        final Segment next = closed(segments, second);
         Objects.requireNonNull(next.acquire()).release();
         assertEquals(0, first.indexBytes());
         assertEquals(0, cache.memory().freePages());
@@ -117,8 +117,8 @@ class IndexMemoryTest {
         next.retire();
     }
 
-    private static Segment closed(SegmentDirectory folder, long baseOffset) throws IOException {
-        final long bytes = Files.size(folder.path(baseOffset, SegmentFileName.LOG));
-        return new Segment(folder, baseOffset, (int) bytes, null, null, true);
+    private static Segment closed(SegmentDirectory segments, long baseOffset) throws IOException {
+        final long bytes = Files.size(segments.path(baseOffset, SegmentFileName.LOG));
+        return new Segment(segments, baseOffset, (int) bytes, null, null, true);
     }
 }

@@ -6,7 +6,7 @@ import io.tidemark.log.io.fake.MemoryFileSystem;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** What a log shows of its segments, without their files. */
+/** Tests a log's view of its segments, without files. */
 class LogViewTest {
     // ST-25: the size of a log is summed in 64 bits.
     @Test
