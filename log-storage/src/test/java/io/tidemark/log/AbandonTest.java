@@ -22,7 +22,7 @@ class AbandonTest {
     @TempDir
     Path directory;
 
-    // Nothing was forced or marked, but the machine lives on: the records are there, and the stop was not a clean one.
+    // The shutdown is unclean and nothing was flushed, but the page cache keeps the records.
     @Test
     void shouldFindTheRecordsAndNoCleanStopWhenTheDirectoryWasAbandoned() {
         LogStore abandoned = LogStore.open(directory, LogStoreConfig.defaults());
@@ -39,9 +39,9 @@ class AbandonTest {
         }
     }
 
-    // A force fails, the process is killed and starts again on the same machine: what was not forced may be gone.
+    // An fsync fails and the process is killed. Unflushed data may be lost even without a reboot.
     @Test
-    void shouldNotCountAsIntactWhenAForceFailedBeforeTheProcessWasKilled() {
+    void shouldNotCountAsIntactWhenAnFsyncFailedBeforeTheProcessWasKilled() {
         FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot");
         LogStore failing = open(disk);
@@ -62,7 +62,7 @@ class AbandonTest {
 
     // F05: restores a copy of the directory from several incarnations ago. It looks complete but is stale.
     @Test
-    void shouldNotCountAsIntactWhenTheDirectoryMissedLives() {
+    void shouldNotCountAsIntactWhenTheDirectoryMissedIncarnations() {
         FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot");
         try (LogStore store = open(disk)) {
@@ -72,7 +72,7 @@ class AbandonTest {
             assertEquals(1, store.life().beginIncarnation(2));
         }
         try (LogStore store = open(disk)) {
-            assertEquals(4, store.life().beginIncarnation(4), "the life 3 was lived on another copy");
+            assertEquals(4, store.life().beginIncarnation(4), "incarnation 3 ran on another copy");
         }
     }
 

@@ -194,7 +194,7 @@ class BatchContentTest {
                 assertTrue(records.next());
                 assertTrue(records.next());
                 assertEquals(123_456, records.timestamp());
-                // A batch that says so already is refused: only the leader knows its time.
+                // A batch already marked with append time is rejected: only the leader may set it.
                 final UnsafeBuffer stamped = new UnsafeBuffer(stored);
                 final InvalidBatchException rejected =
                         assertThrows(InvalidBatchException.class, () -> log.append(stamped, 0, stamped.capacity(), 5));

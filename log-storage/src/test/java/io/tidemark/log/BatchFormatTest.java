@@ -170,7 +170,7 @@ class BatchFormatTest {
     }
 
     @Test
-    void shouldGiveBackKeyValueAndNull() {
+    void shouldReturnKeyValueAndNull() {
         final BatchBuilder builder = new BatchBuilder(1000);
         builder.append(10, bytes("key"), bytes("value"));
         builder.append(7, null, null);

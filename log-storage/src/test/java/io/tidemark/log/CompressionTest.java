@@ -247,12 +247,12 @@ class CompressionTest {
                 assertFalse(String.valueOf(e.getMessage()).isEmpty());
             }
         }
-        assertTrue(rejected > 1000, "refused " + rejected);
+        assertTrue(rejected > 1000, "rejected " + rejected);
     }
 
     // A block of snappy that claims 1 GiB: nothing is reserved for it, and the field and the codec are named.
     @Test
-    void shouldNotBelieveTheLengthThatABlockClaims() {
+    void shouldNotTrustTheLengthThatABlockClaims() {
         final byte[] bytes = new byte[61 + 16 + 4 + 6];
         final ByteBuffer batch = ByteBuffer.wrap(bytes);
         batch.putInt(8, bytes.length - 12).put(16, (byte) 2).putShort(21, (short) 2);

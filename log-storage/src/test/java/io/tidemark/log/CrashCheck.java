@@ -18,13 +18,8 @@ final class CrashCheck {
     private static final int EPOCHS = 10;
 
     /**
-     * What a crash left.
-     *
-     * @param disk that holds it
-     * @param directory the folder
-     * @param boot how the machine was started afterwards: another one than "boot-1" after a power failure
-     * @param what says how it came to this
-     * @param wasRecovered whether a recovery stood in between, which may have ended with a clean stop
+     * The state after a crash. {@code boot} differs from "boot-1" after a power failure. {@code wasRecovered} means
+     * that a recovery has run since, and may have shut down cleanly.
      */
     record Image(FileSystem disk, Path directory, String boot, String what, boolean wasRecovered) {
         Image(FileSystem disk, Path directory, String boot, String what) {
@@ -83,11 +78,7 @@ final class CrashCheck {
         checkTidy(image, image.isPowerFailure() && first.isEmpty(), what);
     }
 
-    /**
-     * Checks what a folder says of the store as a whole.
-     *
-     * @param wasOpened whether the log was opened since: a lost tail takes the high watermark with it
-     */
+    /** Checks the store-wide metadata. Opening a log that lost its tail also lowers its high watermark. */
     static void checkStore(CrashScript script, LogStore store, boolean wasOpened, String what) {
         assertTrue(store.life().previousIncarnation() >= script.incarnation, what);
         assertTrue(store.life().highestControllerEpoch() >= script.controllerEpoch, what);
@@ -204,7 +195,7 @@ final class CrashCheck {
     private static void checkTidy(Image image, boolean isEmpty, String what) throws IOException {
         for (final Path path : image.disk().list(image.directory())) {
             final String name = String.valueOf(path.getFileName());
-            // Records that were never forced may outlive the power while the id of their topic does not.
+            // Unflushed records may survive a power failure that loses their topic id.
             assertTrue(
                     !image.disk().isDirectory(path)
                             || name.equals(CrashScript.PARTITION.toString())

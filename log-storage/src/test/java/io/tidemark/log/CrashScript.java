@@ -15,8 +15,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something done with a data folder and its log, and what was promised about it so far. The promises are kept up to
- * date before and after each call, so that they hold wherever a call is stopped.
+ * Runs operations on a log and tracks the expected state. Expectations are updated before and after each call, so that
+ * they hold for a crash at any point.
  */
 final class CrashScript {
     /** The log. */
@@ -35,18 +35,18 @@ final class CrashScript {
     final LogConfig config;
     /** What the log holds, line by line. */
     List<String> lines = new ArrayList<>();
-    /** What was forced. */
+    /** The flushed records. */
     List<String> flushed = new ArrayList<>();
     /** What is being appended. */
     List<String> inFlight = List.of();
-    /** The least that a truncation under way leaves; null when there is none. */
+    /** The minimum that a truncation in progress keeps; null if there is none. */
     @Nullable
     List<String> truncatingTo;
     /** Where the log begins. */
     long start;
     /** Where it may begin at the latest: above {@link #start} while records are being deleted. */
     long startMax;
-    /** Where the log will begin when the call under way has emptied it; -1 when there is no such call. */
+    /** The log start after the current call empties the log; otherwise -1. */
     long startNext = -1;
     /** Highest incarnation that was begun durably. */
     long incarnation = StoreLife.NO_INCARNATION;
@@ -54,7 +54,7 @@ final class CrashScript {
     long controllerEpoch = -1;
     /** High watermark that was checkpointed, and the one that may be. */
     long[] highWatermarks = {0, 0};
-    /** Whether the folder was given to a broker durably. */
+    /** Whether the directory is durably bound to a broker. */
     boolean isBound;
     /** The topic whose log has the name now; those before it were deleted. */
     UUID topic = TOPIC;
@@ -71,7 +71,7 @@ final class CrashScript {
         this.config = config;
     }
 
-    /** Opens a data folder with a clock in which recovery points are always due. */
+    /** Opens a data directory with a clock that makes recovery point checkpoints always due. */
     static LogStore open(Path directory, FileSystem fileSystem) {
         final long[] now = {0};
         return LogStore.open(

@@ -99,9 +99,8 @@ class CrashTest {
         script.maintain();
     }
 
-    // D-01, D-02, D-05, D-06, D-07, D-08, D-09, D-11, D-13, ST-06, ST-33: whatever the step, a process that dies keeps
-    // everything, and a power failure leaves a prefix with everything that was forced; recovering again changes
-    // nothing.
+    // D-01, D-02, D-05, D-06, D-07, D-08, D-09, D-11, D-13, ST-06, ST-33: at any step, a process crash loses nothing,
+    // and a power failure leaves a prefix with all flushed records. Recovery is idempotent.
     @ParameterizedTest
     @EnumSource
     void shouldRecoverFromACrashAtEveryStep(LogDurability durability) {

@@ -99,7 +99,7 @@ final class CrashWalk {
         powerFailuresAfterDeath(steps, step, what);
     }
 
-    /** The process dies; the recovery by the next one is stopped by a power failure, nothing being forced yet. */
+    /** The process crashes, and a power failure interrupts the recovery before anything is flushed. */
     private void powerFailuresAfterDeath(CrashScript.Steps steps, long step, String what) throws IOException {
         final SplittableRandom random = new SplittableRandom(seed * 11 + step);
         long at = 1;

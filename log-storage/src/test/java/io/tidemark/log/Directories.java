@@ -14,12 +14,12 @@ final class Directories {
 
     private Directories() {}
 
-    /** Names and sizes of the files in a folder of the machine. */
+    /** Lists file names and sizes on the real file system. */
     static String describe(Path directory) {
         return describe(MACHINE, directory);
     }
 
-    /** Names and sizes of the files in a folder. */
+    /** Lists file names and sizes. */
     static String describe(FileSystem disk, Path directory) {
         try {
             final StringBuilder text = new StringBuilder();
@@ -43,12 +43,11 @@ final class Directories {
         }
     }
 
-    /** Copies a folder of the machine; one that is not there becomes an empty one. */
     static void copy(Path from, Path to) throws IOException {
         copy(MACHINE, from, to);
     }
 
-    /** Copies a folder; one that is not there becomes an empty one. */
+    /** Copies a directory; a missing source gives an empty copy. */
     static void copy(FileSystem disk, Path from, Path to) throws IOException {
         disk.createDirectories(to);
         if (!disk.exists(from)) {
@@ -69,12 +68,11 @@ final class Directories {
         }
     }
 
-    /** Deletes a folder of the machine, if it is there. */
     static void deleteAll(Path directory) throws IOException {
         deleteAll(MACHINE, directory);
     }
 
-    /** Deletes a folder, if it is there. */
+    /** Deletes a directory if it exists. */
     static void deleteAll(FileSystem disk, Path directory) throws IOException {
         if (disk.exists(directory)) {
             for (final Path path : disk.list(directory)) {

@@ -38,7 +38,7 @@ class DurabilityTest {
     private static final UUID TOPIC = new UUID(4, 2);
 
     @TempDir
-    Path folder;
+    Path root;
 
     private final TestTime time = new TestTime();
     private FaultyFileSystem fileSystem = new FaultyFileSystem();
@@ -72,7 +72,7 @@ class DurabilityTest {
     @EnumSource
     void shouldGiveTheSameLogByEitherWay(LogDurability durability) {
         final LogConfig config = small(durability).build();
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             for (int i = 0; i < 120; i++) {
                 assertEquals(i, append(log, 0, value(i)));
@@ -88,7 +88,7 @@ class DurabilityTest {
             }
             assertEquals(lines(0, 140), records(log, 0));
         }
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             assertFalse(log.recoveryReport().scanned());
             assertEquals(lines(0, 140), records(log, 0));
@@ -100,7 +100,7 @@ class DurabilityTest {
     // Buffered batches get offsets immediately, are invisible to readers until written, and take one write per segment.
     @Test
     void shouldWriteGatheredBatchesByOneCall() {
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             final Log log =
                     store.openLog(ORDERS, TOPIC, small(LogDurability.FSYNCED).build());
             append(log, 0, value(0));
@@ -135,7 +135,7 @@ class DurabilityTest {
     @Test
     void shouldWriteWhatIsHeldBeforeAnythingElse() {
         final LogConfig config = small(LogDurability.FSYNCED).build();
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             log.holdAppends();
             for (int i = 0; i < 10; i++) {
@@ -145,7 +145,7 @@ class DurabilityTest {
             log.holdAppends();
             append(log, 0, value(7));
         }
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             assertEquals(lines(0, 8), records(store.openLog(ORDERS, TOPIC, config), 0));
         }
     }
@@ -153,10 +153,10 @@ class DurabilityTest {
     // ST-07, D-05: after half a write nothing is taken any more, nothing of it is seen, and the next start has what was
     // good.
     @Test
-    void shouldStopForGoodWhenAWriteFails() throws IOException {
+    void shouldStopPermanentlyWhenAWriteFails() throws IOException {
         final LogConfig config = small(LogDurability.FSYNCED).build();
         for (final IOException failure : List.of(new IOException("injected"), new NoSpaceException("injected"))) {
-            final Path directory = folder.resolve(failure.getClass().getSimpleName());
+            final Path directory = root.resolve(failure.getClass().getSimpleName());
             fileSystem = new FaultyFileSystem();
             try (LogStore store = open(directory)) {
                 final Log log = store.openLog(ORDERS, TOPIC, config);
@@ -195,7 +195,7 @@ class DurabilityTest {
             try {
                 outcomes.add("appended at " + append(log, 0, value(i)));
             } catch (final StorageException e) {
-                outcomes.add("refused");
+                outcomes.add("rejected");
             }
         });
         thread.start();
@@ -220,7 +220,7 @@ class DurabilityTest {
         final LogConfig config = small(LogDurability.FSYNCED).build();
         final LogUse shared = new LogUse(() -> Long.MAX_VALUE, true);
         try (LogStore store = LogStore.open(
-                folder, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
+                root, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
             final Log log = store.openLog(ORDERS, TOPIC, config, shared);
             for (int i = 0; i < 4; i++) {
                 append(log, 0, value(i));
@@ -248,7 +248,7 @@ class DurabilityTest {
                 assertEquals(lines(0, 4), records(log, 0));
             }
             join(appenders);
-            assertEquals(Collections.nCopies(11, "refused"), List.copyOf(outcomes));
+            assertEquals(Collections.nCopies(11, "rejected"), List.copyOf(outcomes));
             assertTrue(log.isFailed());
             assertEquals(4, log.logEndOffset());
             assertEquals(lines(0, 4), records(log, 0));
@@ -265,9 +265,9 @@ class DurabilityTest {
     // ST-08: after a failed fsync, no later fsync counts for the same bytes. The next open, in this process or another,
     // rewrites them before reporting them durable.
     @Test
-    void shouldWriteAgainWhatAFailedForceMayHaveDropped() throws IOException {
+    void shouldWriteAgainWhatAFailedFsyncMayHaveDropped() throws IOException {
         final LogConfig config = small(LogDurability.PAGE_CACHE).build();
-        LogStore store = open(folder);
+        LogStore store = open(root);
         Log log = store.openLog(ORDERS, TOPIC, config);
         for (int i = 0; i < 100; i++) {
             append(log, 0, value(i));
@@ -276,11 +276,11 @@ class DurabilityTest {
         assertThrows(StorageException.class, log::flush);
         assertEquals(0, log.flushedOffset());
         store.maintain();
-        final Path mark = folder.resolve(ORDERS.toString()).resolve("tidemark.failed");
+        final Path mark = root.resolve(ORDERS.toString()).resolve("tidemark.failed");
         assertTrue(Files.exists(mark));
         store.abandon();
         final long written = fileSystem.writtenBytes();
-        store = open(folder);
+        store = open(root);
         log = store.openLog(ORDERS, TOPIC, config);
         assertTrue(
                 fileSystem.writtenBytes() - written >= log.sizeBytes(),
@@ -288,29 +288,29 @@ class DurabilityTest {
         assertFalse(Files.exists(mark));
         assertEquals(lines(0, 100), records(log, 0));
         log.flush();
-        final Path image = folder.resolveSibling(folder.getFileName() + "-image");
-        fileSystem.writeDurableImage(folder, image);
+        final Path image = root.resolveSibling(root.getFileName() + "-image");
+        fileSystem.writeDurableImage(root, image);
         store.close();
         try (LogStore after = open(image)) {
             assertEquals(lines(0, 100), records(after.openLog(ORDERS, TOPIC, config), 0));
         }
     }
 
-    // The log rolls when all is forced: the cut of the old segment is forced with the first batch of the next one. An
-    // uncut segment in front of another is taken for a loss, and all that follows was dropped.
+    // After a fully flushed log rolls, the next flush must also fsync the trimming of the old segment. Otherwise
+    // recovery treats it as torn and drops the later segments.
     @Test
-    void shouldForceTheCutOfASegmentWithWhatFollowsIt() throws IOException {
+    void shouldFsyncTheTrimmingOfASegmentWithWhatFollowsIt() throws IOException {
         final LogConfig config = small(LogDurability.PAGE_CACHE).build();
-        final Path image = folder.resolveSibling(folder.getFileName() + "-image");
-        try (LogStore store = open(folder)) {
+        final Path image = root.resolveSibling(root.getFileName() + "-image");
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             for (int i = 0; i < 100; i++) {
                 append(log, 0, value(i));
                 log.flush();
             }
-            final String files = Directories.describe(folder.resolve(ORDERS.toString()));
+            final String files = Directories.describe(root.resolve(ORDERS.toString()));
             assertTrue(files.split("\\.log", -1).length > 3, files);
-            fileSystem.writeDurableImage(folder, image);
+            fileSystem.writeDurableImage(root, image);
         }
         fileSystem = new FaultyFileSystem();
         fileSystem.reboot("boot-2");
@@ -319,15 +319,15 @@ class DurabilityTest {
         }
     }
 
-    // Maintenance forces by number of records and by time; neither is asked of an idle log.
+    // Maintenance flushes by record count and by time, but never flushes an idle log.
     @Test
-    void shouldForceByRecordsAndByTime() {
+    void shouldFlushByRecordsAndByTime() {
         final LogConfig config = small(LogDurability.PAGE_CACHE)
                 .segmentBytes(1 << 20)
                 .flushRecords(10)
                 .flushInterval(Duration.ofSeconds(3))
                 .build();
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             for (int i = 0; i < 9; i++) {
                 append(log, 0, value(i));
@@ -352,10 +352,10 @@ class DurabilityTest {
         }
     }
 
-    // Who waits while another one forces is served by that force or by one more, not by one each.
+    // Callers that wait during an fsync share it or the next one.
     @Test
-    void shouldServeManyFlushesByFewForces() throws InterruptedException {
-        try (LogStore store = open(folder)) {
+    void shouldServeManyFlushesByFewFsyncs() throws InterruptedException {
+        try (LogStore store = open(root)) {
             final Log log = store.openLog(
                     ORDERS,
                     TOPIC,
@@ -391,12 +391,12 @@ class DurabilityTest {
         }
     }
 
-    // D-01, D-05: the gathering way, stopped at every step: what was forced is there, and what is there is a prefix.
+    // D-01, D-05: with buffered appends, a crash at any step leaves a prefix with all flushed records.
     @Test
     void shouldRecoverGatheredBatchesFromACrashAtEveryStep() throws IOException {
         final LogConfig config = small(LogDurability.FSYNCED).build();
         for (int step = 1; ; step++) {
-            final Path directory = folder.resolve("step-" + step);
+            final Path directory = root.resolve("step-" + step);
             fileSystem = new FaultyFileSystem();
             fileSystem.crashAt(step);
             int appended = 0;
@@ -420,7 +420,7 @@ class DurabilityTest {
                 assertTrue(fileSystem.hasCrashed(), () -> "unexpected: " + e);
             }
             final boolean isDone = !fileSystem.hasCrashed();
-            final Path image = folder.resolve("image-" + step);
+            final Path image = root.resolve("image-" + step);
             fileSystem.writeDurableImage(directory, image);
             for (final Path each : List.of(directory, image)) {
                 fileSystem = new FaultyFileSystem();
@@ -446,7 +446,7 @@ class DurabilityTest {
     @Test
     void shouldNotStopCleanlyAfterAStartOnAFullDisk() throws IOException {
         final LogConfig config = small(LogDurability.PAGE_CACHE).build();
-        final LogStore killed = open(folder);
+        final LogStore killed = open(root);
         final Log log = killed.openLog(ORDERS, TOPIC, config);
         for (int i = 0; i < 60; i++) {
             append(log, 0, value(i));
@@ -456,17 +456,17 @@ class DurabilityTest {
         for (int n = 1; n < 6; n++) {
             fileSystem = new FaultyFileSystem();
             fileSystem.failNth(Call.WRITE, n, full);
-            try (LogStore store = open(folder)) {
+            try (LogStore store = open(root)) {
                 fileSystem.failNth(Call.WRITE, 1, full);
                 assertThrows(StorageException.class, () -> store.openLog(ORDERS, TOPIC, config));
             } catch (final StorageException e) {
                 // The store may say so too, when it is opened or closed.
                 assertTrue(String.valueOf(e.getMessage()).contains("directory="), e.getMessage());
             }
-            assertFalse(Files.exists(folder.resolve("tidemark.clean-stop")));
+            assertFalse(Files.exists(root.resolve("tidemark.clean-stop")));
         }
         fileSystem = new FaultyFileSystem();
-        try (LogStore store = open(folder)) {
+        try (LogStore store = open(root)) {
             assertFalse(store.wasCleanlyStopped());
             final Log recovered = store.openLog(ORDERS, TOPIC, config);
             assertTrue(recovered.recoveryReport().scanned());

@@ -90,7 +90,7 @@ class EpochFileTest {
 
     // ST-20: appends and reads continue while the checkpoint's fsync stalls.
     @Test
-    void shouldAppendWhileTheForceOfTheFileHangs() throws InterruptedException {
+    void shouldAppendWhileTheFsyncOfTheFileHangs() throws InterruptedException {
         final StalledFileSystem stalled = new StalledFileSystem(
                 new FaultyFileSystem(),
                 StalledFileSystem.Call.FORCE,

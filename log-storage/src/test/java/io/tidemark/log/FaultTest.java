@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The disk fails once, at any call, and the process lives on. */
+/** One disk call fails, at any point, and the process keeps running. */
 class FaultTest {
     private static final int SEGMENT_BYTES = 4096;
     private static final LogConfig SMALL = LogConfig.builder()
@@ -122,7 +122,7 @@ class FaultTest {
                 .filter(line -> line.startsWith(step + " "))
                 .findFirst()
                 .orElseThrow();
-        checkAfterFault(script, disk, fileSystem, "seed=" + seed + ", step=" + call + ", refused: " + rejected);
+        checkAfterFault(script, disk, fileSystem, "seed=" + seed + ", step=" + call + ", rejected: " + rejected);
     }
 
     /** Reopens the directory on the same machine; data fsynced afterwards survives a power failure. */
@@ -150,7 +150,7 @@ class FaultTest {
         }
     }
 
-    // D-05, D-06, D-07, ST-07, ST-08: EIO at every call; the pages of a failed force are clean but not durable.
+    // D-05, D-06, D-07, ST-07, ST-08: EIO at every call; the pages of a failed fsync are clean but not durable.
     @Test
     void shouldKeepItsPromisesWhenAnyCallFails() {
         walk(FaultTest::script, () -> new IOException("Input/output error"));
@@ -170,7 +170,7 @@ class FaultTest {
 
     // ST-08: after a failed fsync, nothing is reported as durable until the log is recovered.
     @Test
-    void shouldNotBelieveAForceAfterAFailedOne() throws IOException {
+    void shouldNotTrustAnFsyncAfterAFailedOne() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
         try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
@@ -192,10 +192,10 @@ class FaultTest {
         }
     }
 
-    // ST-09, ST-16: others have filled the disk. What needs space is refused, nothing fails, reads go on and old
-    // segments go; with the space all goes on by itself, and nothing counts as lost.
+    // ST-09, ST-16: another program fills the disk. Writes are rejected, while reads and retention continue. Writes
+    // resume once space is freed, and no loss is recorded.
     @Test
-    void shouldGoOnWhenOthersHadFilledTheDisk() throws IOException {
+    void shouldContinueWhenOthersHadFilledTheDisk() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
         final Path data = directory.resolve("data");
         final List<String> lines;
@@ -344,9 +344,9 @@ class FaultTest {
         }
     }
 
-    // The same in a force that somebody waits for: a later one must not succeed as if nothing had been lost.
+    // The same fault in an explicit flush: a later flush must not succeed and hide the loss.
     @Test
-    void shouldFailWhenAMappingFaultsInAForce() throws IOException {
+    void shouldFailWhenAMappingFaultsInAnFsync() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);
         try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);

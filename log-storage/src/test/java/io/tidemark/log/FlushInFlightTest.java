@@ -35,7 +35,7 @@ class FlushInFlightTest {
     private static final int RECORDS = 5;
 
     @TempDir
-    Path folder;
+    Path root;
 
     private final TestTime time = new TestTime();
     /** Runs when as many calls of the flushing thread were made; -1 for never. */
@@ -85,7 +85,7 @@ class FlushInFlightTest {
         }
     }
 
-    /** Starts it, and goes on when it has ended or waits for the force. */
+    /** Starts the action, and returns when it has finished or is waiting for the flush. */
     private static Thread start(Runnable action) {
         final Thread thread = new Thread(action, "meanwhile");
         thread.start();
@@ -97,11 +97,11 @@ class FlushInFlightTest {
         return thread;
     }
 
-    // PL-05, RATIS-1708, KAFKA-15391: at each call that a force makes to the disk. It succeeds, and then everything is
-    // on the disk that was in the log and still is; or it says that the log was closed. The disk is never blamed.
+    // PL-05, RATIS-1708, KAFKA-15391: races with each disk call of a flush. The flush either persists all remaining
+    // records or reports that the log is closed, but never a disk error.
     @ParameterizedTest
     @EnumSource(Other.class)
-    void shouldForceEverythingOrSayThatTheLogIsClosed(Other other) throws Exception {
+    void shouldFlushEverythingOrReportThatTheLogIsClosed(Other other) throws Exception {
         int point = 0;
         while (isReached(other, point)) {
             point++;
@@ -111,7 +111,7 @@ class FlushInFlightTest {
     }
 
     private boolean isReached(Other other, int point) throws Exception {
-        final Path directory = folder.resolve(other + "-" + point);
+        final Path directory = root.resolve(other + "-" + point);
         final FaultyFileSystem disk = new FaultyFileSystem();
         final LogStore store = open(directory, hooked(FileSystem.class, disk));
         final Log log = store.openLog(ORDERS, TOPIC, SMALL);
@@ -134,7 +134,7 @@ class FlushInFlightTest {
         final String rejection = flush(log);
         final boolean isReached = callsLeft < 0;
         callsLeft = -1;
-        final Path image = folder.resolve(other + "-" + point + "-image");
+        final Path image = root.resolve(other + "-" + point + "-image");
         disk.writeDurableImage(directory, image);
         if (isReached) {
             thread[0].join();
@@ -155,9 +155,9 @@ class FlushInFlightTest {
         return isReached;
     }
 
-    // D-07: what the owner rolls while maintenance forces older segments was not forced with them.
+    // D-07: a segment that rolls while maintenance flushes older ones does not count as flushed.
     @Test
-    void shouldForceWhatWasRolledDuringMaintenance() throws Exception {
+    void shouldFlushWhatWasRolledDuringMaintenance() throws Exception {
         int point = 0;
         while (isReachedByMaintenance(point)) {
             point++;
@@ -166,7 +166,7 @@ class FlushInFlightTest {
     }
 
     private boolean isReachedByMaintenance(int point) throws Exception {
-        final Path directory = folder.resolve("maintenance-" + point);
+        final Path directory = root.resolve("maintenance-" + point);
         final FaultyFileSystem disk = new FaultyFileSystem();
         try (LogStore store = open(directory, hooked(FileSystem.class, disk))) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
@@ -184,7 +184,7 @@ class FlushInFlightTest {
                 thread[0].join();
             }
             log.flush();
-            final Path image = folder.resolve("maintenance-" + point + "-image");
+            final Path image = root.resolve("maintenance-" + point + "-image");
             disk.writeDurableImage(directory, image);
             assertDurable(image, TestBatches.records(log, 0), "rolled at call " + point + " of maintenance");
             return isReached;

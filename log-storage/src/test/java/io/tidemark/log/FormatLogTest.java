@@ -183,7 +183,7 @@ class FormatLogTest {
             Directories.deleteAll(data);
         }
         assertEquals(Corruption.values().length, read.size(), () -> "read=" + read);
-        assertTrue(rejected.size() > 2, () -> "refused=" + rejected);
+        assertTrue(rejected.size() > 2, () -> "rejected=" + rejected);
     }
 
     private static @Nullable FormatLog readIfGood(Path data, String boot) throws IOException {

@@ -105,7 +105,7 @@ class FuzzTest {
                     assertEquals(end, log.logEndOffset());
                 }
             }
-            // What a leader took, everybody can read.
+            // Every batch that a leader accepts is readable.
             final int[] batches = {0};
             log.forEachBatch(0, Long.MAX_VALUE, batch -> {
                 batch.ensureValid();
@@ -119,7 +119,7 @@ class FuzzTest {
             });
             assertEquals(accepted, batches[0]);
         }
-        assertTrue(accepted > 10 && rejected > 500, "accepted=" + accepted + ", refused=" + rejected);
+        assertTrue(accepted > 10 && rejected > 500, "accepted=" + accepted + ", rejected=" + rejected);
     }
 
     private static void walk(RecordBatch view, UnsafeBuffer buffer) {
@@ -178,7 +178,7 @@ class FuzzTest {
                 rejected++;
             }
         }
-        assertTrue(rejected > 1000, "refused=" + rejected);
+        assertTrue(rejected > 1000, "rejected=" + rejected);
     }
 
     private static byte[] bytes(ByteBuffer buffer) {
@@ -279,7 +279,7 @@ class FuzzTest {
                 assertEquals(good.kept(), lines, what);
             }
         }
-        assertTrue(opened > 10 * RUNS && rejected > 5 * RUNS, "opened=" + opened + ", refused=" + rejected);
+        assertTrue(opened > 10 * RUNS && rejected > 5 * RUNS, "opened=" + opened + ", rejected=" + rejected);
     }
 
     private static String contentOf(String line) {

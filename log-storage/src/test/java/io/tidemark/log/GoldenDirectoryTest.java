@@ -25,10 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Small closed folders that were written once and are kept: of single logs, by this library and by Kafka, and a whole
- * data folder. Every later version has to read them. Beside each stands what was read in it then: by Kafka, but for the
- * data folder, of which Kafka knows only a part. A version that changes the format on purpose adds others, under new
- * names: {@code -Dtest=GoldenDirectoryTest -Dtidemark.golden=write} writes those that are not there.
+ * Every version must read these stored directories: single logs written by Tidemark and by Kafka, and a whole data
+ * directory. The expected contents of the single logs come from Kafka's reader. After a deliberate format change, add
+ * directories under new names: {@code -Dtest=GoldenDirectoryTest -Dtidemark.golden=write} writes the missing ones.
  */
 class GoldenDirectoryTest {
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden");
@@ -121,7 +120,7 @@ class GoldenDirectoryTest {
         final List<String> expected = Files.readAllLines(GOLDEN.resolve(name).resolve("expected.txt"));
         final Path store = directory.resolve("copy");
         KafkaLogs.copyFiles(GOLDEN.resolve(name), store.resolve("log-0"));
-        // A folder without a data folder's files was not stopped by us: it is recovered, then opened as clean.
+        // Without the store's files, the first open runs recovery and the second is clean.
         for (int i = 0; i < 2; i++) {
             try (Log log = Log.open(store, SMALL)) {
                 assertEquals(expected, described(log));
@@ -148,7 +147,7 @@ class GoldenDirectoryTest {
                 builder.reset();
                 builder.append(1_700_000_000_000L + number, null, new byte[] {1});
                 builder.append(1_700_000_000_001L + number, null, new byte[] {2});
-                // The numbers of this producer begin anew on the way.
+                // This producer's sequence restarts partway.
                 final int sequence = (Integer.MAX_VALUE - 9 + 2 * number) & Integer.MAX_VALUE;
                 final byte[] bytes = new byte[builder.build(5, (short) 1, sequence)];
                 builder.buffer().getBytes(0, bytes);
@@ -182,7 +181,7 @@ class GoldenDirectoryTest {
         return lines;
     }
 
-    // The files of the store: identity, lives, marker of the clean stop, checkpoints, log starts, producers.
+    // The store's files: identity, incarnations, clean shutdown marker, checkpoints, log starts and producers.
     @Test
     void shouldOpenAWholeDataDirectoryThatWasWrittenOnce() throws IOException {
         final Path golden = GOLDEN.resolve(WHOLE);

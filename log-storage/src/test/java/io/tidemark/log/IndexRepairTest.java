@@ -212,7 +212,7 @@ class IndexRepairTest {
 
     // ST-35: the index of the longer segment comes back after a truncation, with offsets that are not there any more.
     @Test
-    void shouldNotBelieveAnIndexThatIsAheadOfTheData() throws IOException {
+    void shouldNotTrustAnIndexThatIsAheadOfTheData() throws IOException {
         final Path cut = directory.resolve("cut");
         copy(good, cut);
         final List<Long> expected;

@@ -101,9 +101,8 @@ class KafkaDirectoryTest {
         }
     }
 
-    // All codecs, headers, transactions, three epochs, after truncations into the middle of segments, and after records
-    // were deleted up to the middle of a batch: Kafka opens the closed folder as clean, and finds the same records, the
-    // same ends of epochs and the same offsets by time.
+    // Covers all codecs, headers, transactions, three epochs, and truncation and deletion within segments and batches.
+    // Kafka opens the directory as clean and finds the same records, epoch ends and offsets by time.
     @ParameterizedTest
     @ValueSource(longs = {0, 411, 1234})
     void shouldLetKafkaReadEveryKindOfBatch(long logStart) throws Exception {
@@ -224,8 +223,8 @@ class KafkaDirectoryTest {
         }
     }
 
-    // One log goes to and fro between us and Kafka. Whoever has it truncates, appends and deletes at any offset, also
-    // within batches; whole segments go on the way. The other one finds what was left.
+    // Tidemark and Kafka take turns to truncate, append and delete at random offsets of one log. Each reads what the
+    // other wrote.
     @Test
     void shouldHandATruncatedAndRetainedLogToKafkaAndBack() throws Exception {
         final long seed = Long.getLong("tidemark.seed", 17);

@@ -175,7 +175,7 @@ final class KafkaLogs implements AutoCloseable {
         return line.toString();
     }
 
-    /** Where each epoch of a range ends. The first one has records; Kafka has no answer for one above the latest. */
+    /** Returns the end of each epoch in a range. The first has records; Kafka has no result above the latest. */
     static List<String> epochEnds(UnifiedLog log, int from, int to) {
         final int latest = log.latestEpoch().orElseThrow();
         return IntStream.rangeClosed(from, to)

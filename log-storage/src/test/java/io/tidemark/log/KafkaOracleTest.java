@@ -50,7 +50,7 @@ class KafkaOracleTest {
         kafka.close();
     }
 
-    // Closed folder, several segments and epochs: Kafka's light and whole readers agree with us.
+    // Kafka's file reader and its full log agree with Tidemark on a closed log with several segments and epochs.
     @Test
     void shouldLetKafkaReadAClosedDirectory() throws Exception {
         final List<String> expected;
@@ -161,7 +161,7 @@ class KafkaOracleTest {
         return record.offset() + "@" + epoch + "=" + StandardCharsets.UTF_8.decode(value);
     }
 
-    // The other way round: a folder that Kafka wrote and closed.
+    // Tidemark reads a directory that Kafka wrote and closed.
     @Test
     void shouldReadADirectoryThatKafkaWrote() throws Exception {
         final Path partition = directory.resolve("log-0");

@@ -30,7 +30,7 @@ class LogConcurrencyTest {
     private static final String APPENDS = "tidemark.concurrency.appends";
 
     @TempDir
-    Path folder;
+    Path root;
 
     private final AtomicBoolean isStopped = new AtomicBoolean();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -59,7 +59,7 @@ class LogConcurrencyTest {
         final int appends = Integer.getInteger(APPENDS, 20_000);
         System.err.println("seed=" + seed + "; replay: -Dtest=LogConcurrencyTest -D" + APPENDS + "=" + appends);
         try (LogStore store =
-                LogStore.open(folder, LogStoreConfig.builder().mappingsMax(2).build())) {
+                LogStore.open(root, LogStoreConfig.builder().mappingsMax(2).build())) {
             final Log log = store.openLog(new TopicPartition("t", 0), new java.util.UUID(1, 1), SMALL);
             final List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {
@@ -114,8 +114,8 @@ class LogConcurrencyTest {
 
     // ST-18, ST-19, D-12: nothing is left after close, without the garbage collector.
     @Test
-    void shouldGiveBackDescriptorsAndMappings() throws IOException {
-        final Path directory = folder.resolve("resources");
+    void shouldReleaseDescriptorsAndMappings() throws IOException {
+        final Path directory = root.resolve("resources");
         final long descriptors = descriptors(directory);
         for (int cycle = 0; cycle < 5; cycle++) {
             final LogSlice slice = new LogSlice();
@@ -140,7 +140,7 @@ class LogConcurrencyTest {
     // The number of mappings is bounded, whatever the number of segments.
     @Test
     void shouldBoundTheNumberOfMappings() throws IOException {
-        final Path directory = folder.resolve("bounded");
+        final Path directory = root.resolve("bounded");
         final LogStoreConfig config = LogStoreConfig.builder().mappingsMax(3).build();
         try (LogStore store = LogStore.open(directory, config)) {
             final Log log = store.openLog(new TopicPartition("t", 0), new java.util.UUID(1, 1), SMALL);

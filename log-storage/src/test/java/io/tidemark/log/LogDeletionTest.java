@@ -163,7 +163,8 @@ class LogDeletionTest {
         }
     }
 
-    // D-14, KAFKA-5232, H10: a log is deleted by its topic id, not by its name, open or not.
+    // D-14, KAFKA-5232: deletion matches the topic id, so that it spares a re-created topic, whether or not the log is
+    // open.
     @Test
     void shouldDeleteOnlyTheLogOfTheTopicId() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
@@ -284,7 +285,7 @@ class LogDeletionTest {
 
     // CP-05, D-04: what was noted about the old log is not believed of the new one of its name, also after a crash.
     @Test
-    void shouldNotBelieveTheOldLogsMarksAboutANewOne() throws IOException {
+    void shouldNotTrustTheOldLogsMarksAboutANewOne() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         final LogStore store = open(disk, fileSystem);
         fill(store.openLog(ORDERS, OLD, SMALL), 30);
@@ -354,7 +355,7 @@ class LogDeletionTest {
     // ST-11: a log is deleted while the fsync of its rolled segment hangs and its directory is being measured. The
     // fsync is harmless and the 20 other logs are unaffected.
     @Test
-    void shouldDeleteALogWhoseForceIsInFlight() throws InterruptedException {
+    void shouldDeleteALogWhoseFsyncIsInFlight() throws InterruptedException {
         final StalledFileSystem stalled = new StalledFileSystem(
                 new FaultyFileSystem(),
                 StalledFileSystem.Call.FORCE,

@@ -41,14 +41,14 @@ class LogRetentionTest {
     private static final int LOGS = 200;
 
     @TempDir
-    Path folder;
+    Path root;
 
     private final TestTime time = new TestTime();
     private FaultyFileSystem fileSystem = new FaultyFileSystem();
     private final AtomicLong highWatermark = new AtomicLong(Long.MAX_VALUE);
 
     private LogStore open(LogStoreConfig config) {
-        return LogStore.open(folder, config, fileSystem, time.epochClock(), time.nanoClock());
+        return LogStore.open(root, config, fileSystem, time.epochClock(), time.nanoClock());
     }
 
     private LogStore open() {
@@ -68,7 +68,7 @@ class LogRetentionTest {
     }
 
     private List<String> files(String suffix) throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve(ORDERS.toString()))) {
+        try (Stream<Path> files = Files.list(root.resolve(ORDERS.toString()))) {
             return files.map(file -> file.getFileName().toString())
                     .filter(name -> name.endsWith(suffix))
                     .sorted()
@@ -166,7 +166,7 @@ class LogRetentionTest {
 
     // ST-23, D-10: no timestamp of a client and no jump of the wall clock makes a record older or younger than it is.
     @Test
-    void shouldNotBelieveTimestampsOrJumpsOfTheWallClock() {
+    void shouldNotTrustTimestampsOrJumpsOfTheWallClock() {
         final long nowMs = time.epochClock().time();
         final long[] timestamps = {
             nowMs * 1000, nowMs / 1000, 0, -1, Long.MAX_VALUE, nowMs + 86_400_000L, nowMs - 365 * 86_400_000L
@@ -229,10 +229,10 @@ class LogRetentionTest {
         assertThrows(OffsetOutOfRangeException.class, () -> log.read(51, 100, Long.MAX_VALUE, new LogSlice()));
         assertEquals(48, records(log, 52).size());
         store.maintain();
-        final Path image = folder.resolveSibling(folder.getFileName() + "-image");
-        fileSystem.writeDurableImage(folder, image);
+        final Path image = root.resolveSibling(root.getFileName() + "-image");
+        fileSystem.writeDurableImage(root, image);
         store.close();
-        for (final Path each : List.of(folder, image)) {
+        for (final Path each : List.of(root, image)) {
             fileSystem = new FaultyFileSystem();
             fileSystem.reboot("boot-2");
             try (LogStore again =
@@ -250,7 +250,7 @@ class LogRetentionTest {
         }
         assertEquals(
                 "0\n0\n",
-                Files.readString(folder.resolve("log-start-offset-checkpoint"))
+                Files.readString(root.resolve("log-start-offset-checkpoint"))
                         .replace("0\n1\norders 0 30\n", "0\n0\n"));
     }
 
@@ -262,9 +262,9 @@ class LogRetentionTest {
             appendMany(log, 40);
             log.deleteRecordsBefore(40);
         }
-        final Path only = folder.resolve(ORDERS.toString()).resolve("00000000000000000036.log");
+        final Path only = root.resolve(ORDERS.toString()).resolve("00000000000000000036.log");
         for (final String name : files(".log")) {
-            Files.delete(folder.resolve(ORDERS.toString()).resolve(name));
+            Files.delete(root.resolve(ORDERS.toString()).resolve(name));
         }
         Files.createFile(only);
         try (LogStore store = open()) {
@@ -278,17 +278,17 @@ class LogRetentionTest {
 
     // ST-36, D-02: what says where a log begins is believed with its checksum only.
     @Test
-    void shouldNotBelieveACorruptLogStart() throws IOException {
+    void shouldNotTrustACorruptLogStart() throws IOException {
         try (LogStore store = open()) {
             final Log log = openLog(store, small().build());
             appendMany(log, 40);
             log.deleteRecordsBefore(20);
         }
-        final Path ours = folder.resolve("tidemark.log-starts");
+        final Path ours = root.resolve("tidemark.log-starts");
         final String text = Files.readString(ours, StandardCharsets.UTF_8);
         assertTrue(text.contains("orders 0 20\n"), text);
         Files.writeString(ours, text.replace("0 20", "0 30"));
-        Files.writeString(folder.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 1000020\n");
+        Files.writeString(root.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 1000020\n");
         try (LogStore store = open()) {
             final Log log = openLog(store, small().build());
             assertTrue(log.logStartOffset() <= 20, "start=" + log.logStartOffset());
@@ -305,10 +305,10 @@ class LogRetentionTest {
             appendMany(openLog(store, small().build()), 40);
         }
         for (final String name : List.of("tidemark.properties", "tidemark.clean-stop")) {
-            Files.delete(folder.resolve(name));
+            Files.delete(root.resolve(name));
         }
-        Files.deleteIfExists(folder.resolve("tidemark.log-starts"));
-        Files.writeString(folder.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 23\n");
+        Files.deleteIfExists(root.resolve("tidemark.log-starts"));
+        Files.writeString(root.resolve("log-start-offset-checkpoint"), "0\n1\norders 0 23\n");
         for (int run = 0; run < 3; run++) {
             try (LogStore store = open()) {
                 assertEquals(23, openLog(store, small().build()).logStartOffset(), "run=" + run);
@@ -324,7 +324,7 @@ class LogRetentionTest {
             appendMany(log, 40);
             log.deleteRecordsBefore(20);
         }
-        final Path kafkas = folder.resolve("log-start-offset-checkpoint");
+        final Path kafkas = root.resolve("log-start-offset-checkpoint");
         Files.writeString(kafkas, "0\n1\norders 0 7\n");
         try (LogStore store = open()) {
             assertEquals(20, openLog(store, small().build()).logStartOffset());
@@ -334,14 +334,14 @@ class LogRetentionTest {
 
     // ST-12: files that vanished behind our back do not stop the deletion of the others.
     @Test
-    void shouldGoOnWhenFilesHaveVanished() throws IOException {
+    void shouldContinueWhenFilesHaveVanished() throws IOException {
         try (LogStore store = open()) {
             final Log log = openLog(store, small().build());
             appendMany(log, 60);
             store.maintain();
             final List<String> names = files(".log");
-            Files.delete(folder.resolve(ORDERS.toString()).resolve(names.get(0)));
-            Files.delete(folder.resolve(ORDERS.toString()).resolve(names.get(1).replace(".log", ".index")));
+            Files.delete(root.resolve(ORDERS.toString()).resolve(names.get(0)));
+            Files.delete(root.resolve(ORDERS.toString()).resolve(names.get(1).replace(".log", ".index")));
             assertEquals(45, log.deleteRecordsBefore(45));
             store.maintain();
             assertFalse(log.isFailed());
@@ -352,7 +352,7 @@ class LogRetentionTest {
 
     // ST-40 (c), D-12: a reader that is left behind finishes its slice, and is told where the log begins now.
     @Test
-    void shouldKeepLeasedBytesAndTellReadersTheNewStart() throws IOException {
+    void shouldKeepLeasedBytesAndGiveReadersTheNewStart() throws IOException {
         final LogSlice slice = new LogSlice();
         try (LogStore store = open()) {
             final Log log = openLog(store, small().build());
@@ -470,7 +470,7 @@ class LogRetentionTest {
             }
         }
         for (int i = 0; i < 3; i++) {
-            try (Stream<Path> files = Files.list(folder.resolve("orders-" + i))) {
+            try (Stream<Path> files = Files.list(root.resolve("orders-" + i))) {
                 for (final Path file : files.sorted().toList()) {
                     if (i == 0 && file.toString().endsWith(".log")) {
                         // Both timestamps of the first batch are those of 1970.
@@ -548,7 +548,7 @@ class LogRetentionTest {
         final AtomicReference<Log> cut = new AtomicReference<>();
         final Thread owner = new Thread(() -> Objects.requireNonNull(cut.get()).truncateTo(20));
         try (LogStore store =
-                LogStore.open(folder, STEADY, stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
+                LogStore.open(root, STEADY, stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
             for (int i = 0; i < 2; i++) {
                 final int other = 1 - i;
                 // Retention asks for the limit of one log, and looks at the other one then.
@@ -609,7 +609,7 @@ class LogRetentionTest {
     @Test
     void shouldSurviveACrashAtEveryStepOfADeletion() throws IOException {
         for (int step = 1; ; step++) {
-            final Path directory = folder.resolve("step-" + step);
+            final Path directory = root.resolve("step-" + step);
             fileSystem = new FaultyFileSystem();
             boolean isDone = false;
             try (LogStore store = LogStore.open(
@@ -624,7 +624,7 @@ class LogRetentionTest {
             } catch (final StorageException e) {
                 assertTrue(fileSystem.hasCrashed(), () -> "unexpected: " + e);
             }
-            final Path image = folder.resolve("image-" + step);
+            final Path image = root.resolve("image-" + step);
             fileSystem.writeDurableImage(directory, image);
             for (final Path each : List.of(directory, image)) {
                 fileSystem = new FaultyFileSystem();

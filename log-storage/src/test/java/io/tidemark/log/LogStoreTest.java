@@ -79,7 +79,7 @@ class LogStoreTest {
 
     // intactSince: a clean stop and a killed process keep it, a power failure does not.
     @Test
-    void shouldTellSinceWhenNothingCanHaveBeenLost() throws IOException {
+    void shouldReportSinceWhenNothingCanHaveBeenLost() throws IOException {
         final FaultyFileSystem first = new FaultyFileSystem();
         final LogStore killed = open(first);
         assertEquals(StoreLife.NO_INCARNATION, killed.life().previousIncarnation());
@@ -106,7 +106,7 @@ class LogStoreTest {
             // A log is opened first: that must not hide what the machine lost.
             store.openLog(ORDERS, TOPIC, LogConfig.defaults());
             assertEquals(9, store.life().beginIncarnation(9));
-            // The number 9 leaves lives out, so that not even what was forced need be here.
+            // The directory missed an incarnation, so even flushed data may be absent.
             assertEquals(9, store.life().storedSince());
             store.life().recordControllerEpoch(4);
             store.life().recordControllerEpoch(3);
@@ -114,16 +114,16 @@ class LogStoreTest {
         }
     }
 
-    // storedSince: an end of the machine keeps it, since what was forced is there; a log that failed does not.
+    // storedSince survives a power failure, but not a log failure.
     @Test
-    void shouldTellSinceWhenNothingForcedCanHaveBeenLost() throws IOException {
+    void shouldReportSinceWhenNothingFlushedCanHaveBeenLost() throws IOException {
         assertEquals(5, storedSinceAfterEndOfMachine(5, 1, false));
         assertEquals(5, storedSinceAfterEndOfMachine(6, 2, false));
         assertEquals(5, storedSinceAfterEndOfMachine(7, 3, true));
         assertEquals(8, storedSinceAfterEndOfMachine(8, 4, false));
     }
 
-    /** Begins a life in what the last one left, and ends it with its machine; gives since when. */
+    /** Runs one incarnation on the previous one's files until a power failure, and returns its storedSince. */
     private long storedSinceAfterEndOfMachine(long incarnation, int boot, boolean fails) throws IOException {
         final Path current = directory.resolve("life-" + boot);
         Files.createDirectories(current);
@@ -239,9 +239,9 @@ class LogStoreTest {
         }
     }
 
-    // D-05, ST-08: after a failed force the log takes nothing more, and the stop is not clean.
+    // D-05, ST-08: after a failed fsync the log rejects writes, and the shutdown is unclean.
     @Test
-    void shouldFailALogForGoodWhenAForceFails() {
+    void shouldFailALogPermanentlyWhenAnFsyncFails() {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         try (LogStore store = open(fileSystem)) {
             final LogConfig small = LogConfig.builder().segmentBytes(1 << 20).build();
@@ -266,7 +266,7 @@ class LogStoreTest {
 
     // ST-16: preallocation detects a full disk and rejects the append; the condition is temporary.
     @Test
-    void shouldGoOnAfterTheDiskWasFull() {
+    void shouldContinueAfterTheDiskWasFull() {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         try (LogStore store = open(fileSystem)) {
             final Log log = store.openLog(

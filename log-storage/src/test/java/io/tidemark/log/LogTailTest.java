@@ -114,11 +114,11 @@ class LogTailTest {
         }
     }
 
-    // ST-34, D-03: a damaged batch is an error that names its place, as often as one asks, and never a gap; what stands
-    // before and behind it can be read. One of the flipped bits is that of batches which are not shown.
+    // ST-34, D-03: every read of a corrupt batch fails with its position; it is never skipped, even if the control bit
+    // is flipped. Other batches remain readable.
     @ParameterizedTest
     @ValueSource(ints = {22, 70})
-    void shouldTellOfACorruptBatchUntilSomebodyReadsBehindIt(int flipped) throws Exception {
+    void shouldReportACorruptBatchUntilTheCallerSkipsIt(int flipped) throws Exception {
         final int batchBytes;
         try (Log log = Log.open(directory)) {
             for (int i = 0; i < 10; i++) {
@@ -233,7 +233,7 @@ class LogTailTest {
     // ST-40 (c): whatever happens to the segments, a tail goes on with the next record, or is told where the log
     // begins.
     @Test
-    void shouldGoOnOverRollsTruncationsAndDeletions() throws InterruptedException {
+    void shouldContinueOverRollsTruncationsAndDeletions() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.open(directory, config);
@@ -262,7 +262,7 @@ class LogTailTest {
 
     // ST-40 (a): the tail stands where a segment begins; that is emptied, and the next batch goes into another one.
     @Test
-    void shouldGoOnOverASegmentThatStayedEmpty() throws InterruptedException {
+    void shouldContinueOverASegmentThatStayedEmpty() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.open(directory, config)) {
@@ -288,7 +288,7 @@ class LogTailTest {
 
     // ST-40 (b): the process dies at each step of the making of a segment; the tail of the next one goes on.
     @Test
-    void shouldGoOnAfterACrashWhileASegmentWasMade() throws Exception {
+    void shouldContinueAfterACrashWhileASegmentWasMade() throws Exception {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
         int crashes = 0;
@@ -455,7 +455,7 @@ class LogTailTest {
     @EnumSource(
             value = Compression.class,
             names = {"NONE", "GZIP"})
-    void shouldGoOnAfterItsMappingWasDropped(Compression compression) throws InterruptedException {
+    void shouldContinueAfterItsMappingWasDropped(Compression compression) throws InterruptedException {
         final LogStoreConfig one = LogStoreConfig.builder().mappingsMax(1).build();
         try (LogStore store = LogStore.open(directory, one)) {
             final List<LogTail> tails = new ArrayList<>();

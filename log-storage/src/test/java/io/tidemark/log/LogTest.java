@@ -78,7 +78,7 @@ class LogTest {
 
     // When copying batches, a rejection by the target log is not reported as corruption of the source.
     @Test
-    void shouldNotTakeTheErrorOfAHandlerForDamage() {
+    void shouldNotTakeTheErrorOfAHandlerForCorruption() {
         final InvalidBatchException rejection = new InvalidBatchException("refused by another log");
         try (Log log = Log.open(directory, LogConfig.defaults())) {
             append(log, 0, "a");

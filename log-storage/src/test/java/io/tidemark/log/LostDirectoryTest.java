@@ -36,10 +36,10 @@ class LostDirectoryTest {
                 directory, LogStoreConfig.defaults(), fileSystem, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
     }
 
-    // ST-37, D-13: an empty folder in the place of a broker's has another id, knows no earlier life, and vouches for
-    // nothing from before; so does an older copy of the folder, which knows an earlier life only.
+    // ST-37, D-13: an empty replacement directory has a new id and no incarnation, and is not intact. An older copy has
+    // only an earlier incarnation.
     @Test
-    void shouldTellAnExchangedDirectoryFromTheOneBefore() throws IOException {
+    void shouldDistinguishAnExchangedDirectoryFromTheOneBefore() throws IOException {
         final Path data = disk.resolve("data");
         final Path backup = disk.resolve("backup");
         final UUID id;
@@ -66,7 +66,7 @@ class LostDirectoryTest {
         try (LogStore store = open(backup, new FaultyFileSystem())) {
             assertEquals(id, store.life().identity().directoryId());
             assertEquals(
-                    5, store.life().previousIncarnation(), "the life that the folder saw last, not the broker's last");
+                    5, store.life().previousIncarnation(), "the directory's last incarnation, not the broker's last");
         }
     }
 

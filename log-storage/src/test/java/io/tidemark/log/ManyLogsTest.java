@@ -57,8 +57,8 @@ class ManyLogsTest {
     }
 
     /** Returns the largest disk usage of any log directory. */
-    private static long diskBytesMax(Path folder) throws IOException {
-        final Process process = new ProcessBuilder("du", "--block-size=1", "-d1", folder.toString()).start();
+    private static long diskBytesMax(Path root) throws IOException {
+        final Process process = new ProcessBuilder("du", "--block-size=1", "-d1", root.toString()).start();
         long greatest = 0;
         try (Stream<String> lines = process.inputReader().lines()) {
             for (final String line :
@@ -72,7 +72,7 @@ class ManyLogsTest {
     // ST-19: idle, non-empty logs use little disk space and stay within the store's descriptor and mapping limits, far
     // below Linux's 65,530 mappings.
     @Test
-    void shouldHoldManyIdleLogsOpenWithinTheLimitsOfTheSystem(@TempDir Path folder) throws IOException {
+    void shouldHoldManyIdleLogsOpenWithinTheLimitsOfTheSystem(@TempDir Path root) throws IOException {
         final long filesBefore = openFiles();
         final long mappingsBefore = mappings();
         final LogStoreConfig config = LogStoreConfig.builder()
@@ -81,7 +81,7 @@ class ManyLogsTest {
                 .retentionInterval(Duration.ZERO)
                 .build();
         final List<Log> logs = new ArrayList<>();
-        try (LogStore store = LogStore.open(folder, config)) {
+        try (LogStore store = LogStore.open(root, config)) {
             for (int i = 0; i < IDLE_LOGS; i++) {
                 final Log log = store.openLog(name(i), TOPIC, LogConfig.defaults());
                 append(log, 0, "record-" + i);
@@ -98,7 +98,7 @@ class ManyLogsTest {
             final long files = openFiles() - filesBefore;
             // The process opens some of its own, such as jars.
             assertTrue(files <= OPEN_MAX + 50, "open files=" + files);
-            final long disk = diskBytesMax(folder);
+            final long disk = diskBytesMax(root);
             assertTrue(disk > 0 && disk < 100 << 10, "bytes of one log on the disk=" + disk);
             for (int i = 0; i < IDLE_LOGS; i++) {
                 assertEquals(List.of("0@0=record-" + i), records(logs.get(i), 0));
@@ -114,12 +114,12 @@ class ManyLogsTest {
     // After a clean shutdown, opening a 1 GiB log reads only the last few of its thousand batch headers. The files are
     // sparse but valid.
     @Test
-    void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path folder)
+    void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path root)
             throws IOException {
         final byte[] head = new byte[100];
         final int batchBytes = headOfLargeBatch(head);
         // One log is recovered, which reads all of it: the batches are whole, and the counter sees what is read.
-        final Path first = folder.resolve("first");
+        final Path first = root.resolve("first");
         makeLargeLogs(first, 1, head, batchBytes);
         Files.delete(first.resolve("tidemark.clean-stop"));
         final CountingFileSystem seen = new CountingFileSystem();
@@ -131,7 +131,7 @@ class ManyLogsTest {
         }
         assertTrue(seen.segmentBytesRead() > 1000 << 20, "bytes read=" + seen.segmentBytesRead());
 
-        final Path many = folder.resolve("many");
+        final Path many = root.resolve("many");
         makeLargeLogs(many, LARGE_LOGS, head, batchBytes);
         for (int i = 0; i < LARGE_LOGS; i++) {
             for (final String each : DERIVED) {

@@ -51,7 +51,7 @@ final class ModelledLog implements AutoCloseable {
     /** Says what is being done, for messages. */
     String what = "";
 
-    private final Path folder;
+    private final Path root;
     private final List<Batch> batches = new ArrayList<>();
     private Path directory;
     private FaultyFileSystem fileSystem;
@@ -65,9 +65,9 @@ final class ModelledLog implements AutoCloseable {
     private long startOffset;
     private long endOffset;
 
-    ModelledLog(Path folder) {
-        this.folder = folder;
-        this.directory = folder.resolve("run-0");
+    ModelledLog(Path root) {
+        this.root = root;
+        this.directory = root.resolve("run-0");
         open();
     }
 
@@ -302,7 +302,7 @@ final class ModelledLog implements AutoCloseable {
 
     private Path next() {
         runs++;
-        return folder.resolve("run-" + runs);
+        return root.resolve("run-" + runs);
     }
 
     private void abandon(Path next) {

@@ -176,7 +176,7 @@ class ProducerSnapshotTest {
     // D-02, ST-13: each snapshot missing, empty, short, long, zeroed, flipped anywhere, older, or that of another
     // offset.
     @Test
-    void shouldKnowTheSameWhateverTheFilesSay() throws Exception {
+    void shouldKnowTheSameWhateverTheFilesContain() throws Exception {
         fill(40);
         close();
         final List<Path> files = snapshots();
@@ -212,7 +212,7 @@ class ProducerSnapshotTest {
 
     // A snapshot removed by a truncation reappears after the log has diverged and grown past its offset.
     @Test
-    void shouldNotBelieveASnapshotOfAnotherBranch() throws Exception {
+    void shouldNotTrustASnapshotOfAnotherBranch() throws Exception {
         fill(20);
         final long end = log.logEndOffset();
         close();

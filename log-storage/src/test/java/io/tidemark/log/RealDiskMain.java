@@ -219,7 +219,7 @@ final class RealDiskMain {
                 () -> (System.nanoTime() - startNs) * 60_000);
     }
 
-    /** A start misses what the folder says was on the disk, and what a killed process had stored before the rest. */
+    /** Recovery detects missing flushed data, and gaps before later records of a killed process. */
     private static void cutBetweenCalls(Path data, LogConfig config, boolean isNoted) throws IOException {
         try (Log first = Log.open(data, config)) {
             for (int i = 0; isNoted && i < 2500; i++) {
@@ -347,8 +347,8 @@ final class RealDiskMain {
         throw new IllegalStateException(who + " was never told by the log");
     }
 
-    // ST-17: leases are held across truncations, deletions of segments and of whole logs, and closes. Each of the logs
-    // has an owner who does all that to it, while anybody reads it and another thread maintains the store.
+    // ST-17: leases are held while each log's owner truncates, deletes and closes it, with concurrent readers and
+    // maintenance.
     private static void unmapUnderReaders(Path directory, long seed, int rounds) throws Exception {
         try (LogStore store = hurriedStore(directory.resolve("data"), 3)) {
             final AtomicReferenceArray<Log> logs = new AtomicReferenceArray<>(OWNERS);

@@ -117,7 +117,7 @@ class RecoveryTest {
 
     // ST-34: the last batch crosses a page, and only its first page is there.
     @Test
-    void shouldCutABatchOfWhichTheSecondPageIsMissing() throws IOException {
+    void shouldTruncateABatchOfWhichTheSecondPageIsMissing() throws IOException {
         final Path copy = killed(20);
         final Path last = lastSegment(copy);
         final int used = usedBytes(last);
@@ -133,7 +133,7 @@ class RecoveryTest {
 
     // The last batch lacks its end.
     @Test
-    void shouldCutATornTail() throws IOException {
+    void shouldTruncateATornTail() throws IOException {
         final Path copy = killed(90);
         final Path last = lastSegment(copy);
         final int used = usedBytes(last);
@@ -151,7 +151,7 @@ class RecoveryTest {
 
     // Stale bytes after a torn batch must not become valid when a new batch fills the gap exactly.
     @Test
-    void shouldNotReviveWhatStoodBehindATornBatch() throws IOException {
+    void shouldNotReviveBytesAfterATornBatch() throws IOException {
         final Path copy = killed(20);
         final Path last = lastSegment(copy);
         final int size = usedBytes(last) / 20;
@@ -169,7 +169,7 @@ class RecoveryTest {
 
     // D-04: corruption below the recovery point is reported with file and position, and nothing is truncated.
     @Test
-    void shouldReportDamageBelowTheRecoveryPoint() throws IOException {
+    void shouldReportCorruptionBelowTheRecoveryPoint() throws IOException {
         final Path live = directory.resolve("live");
         final Path copy = directory.resolve("killed");
         try (Log log = Log.open(live, SMALL)) {
@@ -193,7 +193,7 @@ class RecoveryTest {
     // D-04: a process crash cannot tear a batch that precedes others, so this is corruption even if it was never
     // flushed.
     @Test
-    void shouldReportDamageInFrontOfWhatAKilledProcessStored() throws IOException {
+    void shouldReportCorruptionInFrontOfWhatAKilledProcessStored() throws IOException {
         final Path copy = killed(300);
         final Path first = copy.resolve("log-0").resolve(FIRST + ".log");
         overwrite(first, 1000, new byte[] {1, 2, 3});
@@ -243,7 +243,7 @@ class RecoveryTest {
     // D-04: a corrupt recovery point checkpoint does not cause flushed records to be truncated as a torn tail.
     @ParameterizedTest
     @ValueSource(strings = {KAFKAS_POINTS, POINTS})
-    void shouldNotCutForcedRecordsWhenARecoveryPointIsCorrupt(String name) throws IOException {
+    void shouldNotTruncateFlushedRecordsWhenARecoveryPointIsCorrupt(String name) throws IOException {
         final Path copy = corruptLog();
         final String text = Files.readString(copy.resolve(name));
         assertTrue(text.startsWith("0\n1\nlog 0 20\n"), text);
@@ -259,7 +259,7 @@ class RecoveryTest {
 
     // The last run wrote only Kafka's checkpoint, so Tidemark's is stale and ignored.
     @Test
-    void shouldBelieveKafkasRecoveryPointsAfterAVersionThatWroteNoOthers() throws IOException {
+    void shouldTrustKafkasRecoveryPointsAfterAVersionThatWroteNoOthers() throws IOException {
         final Path copy = corruptLog();
         final SystemFileSystem disk = new SystemFileSystem();
         final Path state = copy.resolve("tidemark.properties");
@@ -272,7 +272,7 @@ class RecoveryTest {
 
     // D-08: a clean shutdown marker restored from an earlier run is ignored, even without incarnations.
     @Test
-    void shouldNotBelieveTheMarkerOfAnEarlierRun() throws IOException {
+    void shouldNotTrustTheMarkerOfAnEarlierRun() throws IOException {
         final Path live = directory.resolve("live");
         final Path marker = live.resolve("tidemark.clean-stop");
         Log.open(live, SMALL).close();
@@ -294,7 +294,7 @@ class RecoveryTest {
 
     // ST-13, ST-35, D-02: derived files may be missing, empty, short, long, or of another segment.
     @Test
-    void shouldServeTheSameWhateverTheDerivedFilesSay() throws IOException {
+    void shouldServeTheSameWhateverTheDerivedFilesContain() throws IOException {
         final Path live = directory.resolve("live");
         try (Log log = Log.open(live, SMALL)) {
             for (int i = 0; i < 300; i++) {

@@ -86,7 +86,7 @@ class RetentionClockTest {
     // D-10, ST-23: the clock is wrong when the next run starts.
     @ParameterizedTest
     @CsvSource({"3650,false", "-3650,false", "3650,true", "-3650,true", "8,true", "-8,true"})
-    void shouldNotBelieveTheClockOfALaterRun(int days, boolean isMachineNew) {
+    void shouldNotTrustTheClockOfALaterRun(int days, boolean isMachineNew) {
         try (LogStore store = open()) {
             appendMany(openLog(store), 5);
             pass(store, HOUR.multipliedBy(2));
@@ -103,7 +103,7 @@ class RetentionClockTest {
     // D-10, ST-23: records stored under a wrong clock keep their true age once it is corrected.
     @ParameterizedTest
     @ValueSource(ints = {1, -1})
-    void shouldNotBelieveTheTimesOfFilesFromAWrongClock(int sign) {
+    void shouldNotTrustTheTimesOfFilesFromAWrongClock(int sign) {
         time.jump(YEARS.multipliedBy(sign));
         try (LogStore store = open()) {
             final Log log = openLog(store);

@@ -127,7 +127,7 @@ class SettingsEdgeTest {
         tryTimes("segmentAge", Duration.ofMillis(1), small()::segmentAge);
         tryTimes("retentionAge", Duration.ZERO, small()::retentionAge);
         tryTimes("flushInterval", Duration.ofMillis(1), small()::flushInterval);
-        assertTrue(rejected > 25 && logs > 20, () -> "refused=" + rejected + ", logs=" + logs);
+        assertTrue(rejected > 25 && logs > 20, () -> "rejected=" + rejected + ", logs=" + logs);
     }
 
     // ST-27: the segment size must hold one batch, and oversized batches are rejected.

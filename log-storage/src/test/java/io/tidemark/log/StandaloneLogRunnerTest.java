@@ -32,7 +32,7 @@ class StandaloneLogRunnerTest {
 
     // The host interrupts all threads. The maintenance thread must clear the flag to park again.
     @Test
-    void shouldGoOnAfterAnInterrupt() {
+    void shouldContinueAfterAnInterrupt() {
         final Set<Thread> others = Set.copyOf(threads());
         try (Log log = Log.open(directory)) {
             final Thread own = threads().stream()

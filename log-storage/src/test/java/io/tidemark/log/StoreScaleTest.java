@@ -94,7 +94,7 @@ class StoreScaleTest {
 
     // ST-06: a new log's fsyncs are deferred to its first flush, so that 9000 logs can be created quickly.
     @Test
-    void shouldForceLittleWhileManyLogsAreMade() {
+    void shouldFlushLittleWhileManyLogsAreMade() {
         final int logs = 9000;
         fileSystem = new FaultyFileSystem(new MemoryFileSystem(CONFIG.segmentBytes()));
         try (LogStore store = open()) {
@@ -157,7 +157,7 @@ class StoreScaleTest {
 
     // The limits also hold if the owner has no listener and only appends to other logs.
     @Test
-    void shouldLetAnOwnerGiveBackWhatItDoesNotUse() throws Exception {
+    void shouldLetAnOwnerReleaseWhatItDoesNotUse() throws Exception {
         try (LogStore store = open()) {
             final Thread maintenance = new Thread(() -> {
                 while (!store.existing().contains(name(99))) {
@@ -288,7 +288,7 @@ class StoreScaleTest {
     }
 
     @Test
-    void shouldTellWhatARecoveryWouldDoWithoutChangingAnything() throws IOException {
+    void shouldReportWhatARecoveryWouldDoWithoutChangingAnything() throws IOException {
         final LogStore killed = open();
         final Log log = killed.openLog(name(0), TOPIC, CONFIG);
         append(log, 0, "a");
@@ -333,7 +333,7 @@ class StoreScaleTest {
 
     // A clean shutdown marker from another incarnation is ignored.
     @Test
-    void shouldNotBelieveTheCleanStopOfAnotherIncarnation() throws IOException {
+    void shouldNotTrustTheCleanStopOfAnotherIncarnation() throws IOException {
         try (LogStore store = open()) {
             store.life().beginIncarnation(3);
             append(store.openLog(name(0), TOPIC, CONFIG), 0, "a");

@@ -149,7 +149,7 @@ class StoreScrubberTest {
 
     // Transient read and open errors are not corruption.
     @Test
-    void shouldNotFailALogForAGlance() throws IOException {
+    void shouldNotFailALogForATransientError() throws IOException {
         try (LogStore store = open(directory, INTERVAL)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             fill(log, 60);
@@ -208,7 +208,7 @@ class StoreScrubberTest {
 
     // All segments are scrubbed even if each process runs for only a tenth of the interval.
     @Test
-    void shouldGetToTheLastSegmentAlthoughNoProcessLivesForAnInterval() throws IOException {
+    void shouldGetToTheLastSegmentAlthoughNoProcessRunsForAnInterval() throws IOException {
         final Path corrupt =
                 directory.resolve(new TopicPartition("t", 3).toString()).resolve(FIRST);
         try (LogStore store = open(directory, Duration.ZERO)) {
@@ -237,7 +237,7 @@ class StoreScrubberTest {
 
     // Truncation deletes files before it updates the log's view.
     @Test
-    void shouldNotAccuseALogWhileItIsTruncated() throws InterruptedException {
+    void shouldNotFailALogWhileItIsTruncated() throws InterruptedException {
         final AtomicBoolean isTruncating = new AtomicBoolean();
         final StalledFileSystem stalled = new StalledFileSystem(
                 disk,
@@ -281,7 +281,7 @@ class StoreScrubberTest {
 
     // Segments that are removed during a scrub are not reported as corrupt.
     @Test
-    void shouldNeverAccuseAHealthyLog() {
+    void shouldNeverFailAHealthyLog() {
         for (long seed = 1; seed <= 3; seed++) {
             final SplittableRandom random = new SplittableRandom(seed);
             final Path data = directory.resolve("seed-" + seed);

@@ -181,7 +181,7 @@ class TimestampLookupTest {
 
     // Random logs with rolls, truncations, gaps in time and restarts of both kinds. The seed replays a run.
     @Test
-    void shouldAnswerAsAListDoes() throws IOException {
+    void shouldMatchAListModel() throws IOException {
         final long seed = Long.getLong("tidemark.seed", 39);
         System.err.println("seed=" + seed + "; replay: -Dtest=TimestampLookupTest -Dtidemark.seed=" + seed);
         final SplittableRandom random = new SplittableRandom(seed);

@@ -264,7 +264,7 @@ class UnusualDirectoriesTest {
     // ST-29, D-04: if flushed records are missing, the log opens with the rest, but the directory is no longer intact.
     @ParameterizedTest
     @EnumSource
-    void shouldNotCountAsIntactWhenForcedRecordsAreMissing(Taken taken) throws IOException {
+    void shouldNotCountAsIntactWhenFlushedRecordsAreMissing(Taken taken) throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
         final UUID topic = new UUID(4, 4);
         final LogStore killed = LogStore.open(directory, LogStoreConfig.defaults());
@@ -363,7 +363,7 @@ class UnusualDirectoriesTest {
 
     // A power failure lost the topic id but not the other files. The broker may never open this log by name again.
     @Test
-    void shouldMoveALogOutOfTheWayThatDoesNotSayWhoseItIs() throws IOException {
+    void shouldQuarantineALogWithoutATopicId() throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             TestBatches.append(store.openLog(partition, new UUID(4, 4), SMALL), 0, "a");

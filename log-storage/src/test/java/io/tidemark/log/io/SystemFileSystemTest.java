@@ -127,7 +127,7 @@ class SystemFileSystemTest {
 
     // F17: short reads and writes are continued, up to the end of the file.
     @Test
-    void shouldGoOnUntilAllIsWrittenAndRead() throws IOException {
+    void shouldContinueUntilAllIsWrittenAndRead() throws IOException {
         for (long seed = 1; seed <= 20; seed++) {
             final SplittableRandom random = new SplittableRandom(seed);
             final byte[] content = new byte[1 + random.nextInt(3000)];

@@ -111,7 +111,7 @@ class RetentionPolicyTest {
 
     // ST-24: with any combination of rules, a second check at the same time deletes nothing.
     @Test
-    void shouldFindNothingMoreAtTheSecondLook() {
+    void shouldFindNothingMoreAtTheSecondCheck() {
         final long seed = Long.getLong("tidemark.seed", 24);
         System.out.println("RetentionPolicyTest: seed=" + seed + "; replay with -Dtidemark.seed=" + seed);
         final Random random = new Random(seed);

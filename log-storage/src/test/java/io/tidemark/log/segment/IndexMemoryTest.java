@@ -51,7 +51,7 @@ class IndexMemoryTest {
 
     // A reader that still looks something up must not find the entries of another segment.
     @Test
-    void shouldUseAPageAgainOnceNobodyCanReadIt() {
+    void shouldReuseAPageAfterItsLastReader() {
         final MappedFile mapping = mapping();
         final IndexEntries entries = filled(3 * PAGE, 1);
         memory.giveBack(entries, List.of(mapping));
