@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import io.tidemark.log.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** Converts wire commands to controller requests, and their results to wire replies. */
@@ -98,6 +99,10 @@ final class AdminCommands {
 
     private static ControllerRequest partitions(AdminCommand command, PartitionChanges.Kind kind) {
         checkKeys(command);
+        if (command.topic().length() > TopicPartition.TOPIC_LENGTH_MAX) {
+            // The result of each target would repeat the name.
+            throw new IllegalArgumentException("the topic name is too long: length=" + command.topic().length() + ", max=" + TopicPartition.TOPIC_LENGTH_MAX);
+        }
         boolean isForAll = command.targets().isEmpty();
         if (isForAll && (kind == PartitionChanges.Kind.REASSIGN || kind == PartitionChanges.Kind.ELECT_UNCLEAN)) {
             throw new IllegalArgumentException(

@@ -32,6 +32,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.agrona.concurrent.UnsafeBuffer;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.controller.TopicCreation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,6 +211,9 @@ final class ControlRequests {
         List<VersionedRecord> records = new ArrayList<>();
         for (UpdateStatesRequestDecoder.StatesDecoder state : request.states()) {
             UUID topicId = new UUID(state.topicIdHigh(), state.topicIdLow());
+            if (state.partition() < 0 || state.partition() >= TopicCreation.PARTITIONS_MAX) {
+                throw new WireFormatException("partition out of range: message=UpdateStatesRequest, partition=" + state.partition());
+            }
             PartitionId id = new PartitionId(topicId, state.partition());
             StateVersion version = new StateVersion(state.createRevision(), state.modRevision(), state.casToken());
             if (state.asksLogEnd() == 1) {
@@ -220,6 +225,9 @@ final class ControlRequests {
             byte[] stateJson = new byte[state.stateJsonLength()];
             state.getStateJson(stateJson, 0, stateJson.length);
             TopicState topic = MetadataJson.decodeTopic(where, topicJson);
+            if (!topic.topicId().equals(topicId) || !TopicPartition.isValidTopic(topic.name())) {
+                throw new WireFormatException("invalid topic name or id: message=UpdateStatesRequest, partition=" + id);
+            }
             records.add(new VersionedRecord(topic, id, MetadataJson.decodePartition(where, stateJson), version));
         }
         return records;

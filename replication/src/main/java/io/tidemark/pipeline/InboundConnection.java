@@ -9,6 +9,9 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.ReplyCodes;
 import io.tidemark.wire.Role;
 import org.agrona.DirectBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import io.tidemark.wire.FrameDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * a follower.
  */
 final class InboundConnection implements ConnectionHandler, Requester, Pausable {
+    private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
+
     private final Lane lane;
     private final Connection connection;
     private final int pendingMax;
@@ -104,6 +109,12 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     /** Queues a frame without payload, to be flushed at the end of the batch. */
     void send(DirectBuffer header, int index, int length) {
         if (!closed) {
+            if (FrameDescriptor.frameLength(length, 0) > FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT) {
+                // Replies quote their requests, so the peer controls this size.
+                LOG.warn("Closing a connection because a reply exceeds the frame limit: peer={}, bytes={}", connection.remoteAddress(), length);
+                closeAfterReply();
+                return;
+            }
             connection.send(ReplyCodes.forPeer(peerVersion, header, index, length), index, length);
             onSent();
         }

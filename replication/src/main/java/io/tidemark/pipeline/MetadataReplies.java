@@ -15,6 +15,8 @@ import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.LinkedHashSet;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes metadata replies from a cluster image. */
@@ -39,7 +41,8 @@ final class MetadataReplies {
                     .host(broker.host())
                     .rack(broker.rack());
         }
-        List<String> names = new ArrayList<>();
+        // Without duplicates, a small request cannot multiply the size of the reply.
+        Set<String> names = new LinkedHashSet<>();
         for (MetadataRequestDecoder.TopicsDecoder topic : request.topics()) {
             names.add(topic.name());
         }

@@ -108,6 +108,9 @@ final class RequestDispatcher {
         int broker = hello.brokerId();
         long incarnation = hello.incarnation();
         String cluster = hello.clusterId();
+        if (role == Role.FOLLOWER && (broker < 0 || incarnation < 0)) {
+            throw new WireFormatException("invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
+        }
         ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
         if (endpoint != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
             source.connection().handOver(frame, endpoint.transport(), endpoint.acceptor());
@@ -184,7 +187,13 @@ final class RequestDispatcher {
         if (source.session() == null) {
             throw new WireFormatException("only a follower may fetch: role=" + source.role());
         }
-        event.fetchRequest = reader.fetchRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        FetchRequestDecoder request = reader.fetchRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        for (FetchRequestDecoder.PartitionsDecoder entry : request.partitions()) {
+            if (entry.partition() < 0) {
+                throw new WireFormatException("negative partition: message=FetchRequest, partition=" + entry.partition());
+            }
+        }
+        event.fetchRequest = request.sbeRewind();
         event.type = EventType.FETCH;
         event.source = source;
     }

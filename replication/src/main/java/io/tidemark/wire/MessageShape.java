@@ -4,6 +4,7 @@ import static io.tidemark.wire.FrameDescriptor.BYTE_ORDER;
 
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import java.util.List;
+import io.tidemark.wire.sbe.GroupSizeEncodingDecoder;
 import org.agrona.DirectBuffer;
 
 /**
@@ -22,6 +23,9 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
     private static final int SCHEMA_VERSION = MessageHeaderDecoder.SCHEMA_VERSION;
     private static final int GROUP_HEADER_LENGTH = 4;
     private static final int DATA_HEADER_LENGTH = 4;
+
+    /** Above any stored value, but small enough that an error message which quotes the field can be encoded. */
+    private static final int DATA_LENGTH_MAX = 1 << 20;
 
     /** Returns the current shapes in order of template id, from 1. */
     static List<MessageShape> all() {
@@ -92,6 +96,9 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
             throw new WireFormatException("unexpected group entry length: message=" + message + ", field=" + name
                     + ".blockLength, value=" + entryLength + ", expected=" + blockLength);
         }
+        if (count > GroupSizeEncodingDecoder.numInGroupMaxValue()) {
+            throw new WireFormatException("too many group entries: message=" + message + ", field=" + name + ".numInGroup=" + count);
+        }
         int at = from + GROUP_HEADER_LENGTH;
         if (groups.isEmpty() && data.isEmpty()) {
             long bytes = (long) count * entryLength;
@@ -113,6 +120,9 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
         long length = buffer.getInt(from, BYTE_ORDER) & 0xFFFF_FFFFL;
         if (length > limit - from - DATA_HEADER_LENGTH) {
             throw outOfFrame(message, field, length, (long) limit - from - DATA_HEADER_LENGTH);
+        }
+        if (length > DATA_LENGTH_MAX) {
+            throw new WireFormatException("field is too long: message=" + message + ", field=" + field + ", length=" + length + ", max=" + DATA_LENGTH_MAX);
         }
         return from + DATA_HEADER_LENGTH + (int) length;
     }

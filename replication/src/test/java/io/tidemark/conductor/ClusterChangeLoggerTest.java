@@ -1,0 +1,56 @@
+package io.tidemark.conductor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.CoordinationCalls;
+import io.tidemark.conductor.cluster.KnownBroker;
+import io.tidemark.conductor.cluster.Records;
+import io.tidemark.conductor.controller.VirtualCluster;
+import io.tidemark.coordination.Txn;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+
+class ClusterChangeLoggerTest {
+    // The watch lags, so the view shows broker 2 as running in every case.
+    @ParameterizedTest
+    @CsvSource({"running, 1", "leaving, 0", "deregistered, 0"})
+    void shouldReportACrashOnlyIfTheStoreShowsNoShutdown(String stored, int warnings) {
+        Logger logger = (Logger) LoggerFactory.getLogger(ConductorAgent.class);
+        Level previous = logger.getLevel();
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.WARN);
+        try (VirtualCluster cluster = new VirtualCluster()) {
+            KnownBroker broker = Records.register(cluster, Records.broker(2, 7));
+            ClusterView view = new ClusterView();
+            view.brokers(Records.known(broker));
+            var changes = new ClusterChangeLogger(1, view, new PartitionLogBatcher((level, line) -> {}));
+            changes.brokersChanged();
+            if (stored.equals("leaving")) {
+                byte[] value = MetadataJson.encode(broker.registration().leaving());
+                cluster.commit(Txn.builder().update(MetadataKeys.brokerId(2), value, broker.version()).build());
+            } else if (stored.equals("deregistered")) {
+                cluster.delete(MetadataKeys.brokerId(2));
+            }
+
+            changes.probeFailed(2, 7, 0);
+            changes.tick(TimeUnit.MINUTES.toNanos(1), cluster.client("1"), new CoordinationCalls(cluster.queue("1")));
+            cluster.settle();
+
+            assertEquals(warnings, lines.list.stream().filter(line -> line.getFormattedMessage().contains("Broker 2 is down")).count());
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(previous);
+        }
+    }
+}
