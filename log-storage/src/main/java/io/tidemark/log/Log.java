@@ -97,23 +97,23 @@ public final class Log implements AutoCloseable {
         own = maintenance;
     }
 
-    /** {@return topic and partition} */
+    /** Returns the partition that this log stores. */
     public TopicPartition partition() {
         return state.partition();
     }
 
-    /** {@return its name, and the offsets that it holds} */
+    /** Returns the log's name and offset range. */
     @Override
     public String toString() {
         return partition() + "[" + logStartOffset() + ", " + logEndOffset() + ")";
     }
 
-    /** {@return the settings that it was opened with} */
+    /** Returns the configuration that the log was opened with. */
     public LogConfig config() {
         return state.config();
     }
 
-    /** {@return the first offset kept; the end of the log when it is empty} */
+    /** Returns the first retained offset, or the log end offset if the log is empty. */
     public long logStartOffset() {
         return state.view().startOffset();
     }
@@ -128,7 +128,7 @@ public final class Log implements AutoCloseable {
         return state.flushedOffset();
     }
 
-    /** {@return the last epoch that began; {@link #NO_EPOCH} when none did} */
+    /** Returns the latest leader epoch, or {@link #NO_EPOCH} if there is none. */
     public int latestEpoch() {
         return state.epochs().latest();
     }
@@ -329,7 +329,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Removes everything; the log is empty and begins and ends at an offset. Owner thread; blocks for a few flushes.
+     * Deletes all records and restarts the log at the given offset. Owner thread only; blocks for several fsyncs.
      *
      * @param offset 0 or more
      * @throws StorageException if the log has failed
@@ -393,11 +393,7 @@ public final class Log implements AutoCloseable {
         releaseOwnership();
     }
 
-    /**
-     * Returns whether maintenance left something for the owner to do. Thread-safe.
-     *
-     * @return true until {@link #doOwnerWork()} or an append did it
-     */
+    /** Returns whether maintenance is waiting for {@link #doOwnerWork()} or an append. Thread-safe. */
     public boolean hasOwnerWork() {
         return state.isRollRequested() || state.isParkRequested();
     }
@@ -447,7 +443,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Flushes everything up to the end of the log, as it is now, to the disk. Thread-safe; blocks.
+     * Flushes the log to disk up to its current end offset. Thread-safe; blocks.
      *
      * @throws StorageException if the log has failed; recent writes may not be durable
      */
@@ -497,9 +493,9 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Reads records as copies; a {@link #tail} with a handler copies nothing. Thread-safe.
+     * Returns copies of records. To avoid copying, use {@link #tail} with a handler. Thread-safe.
      *
-     * @param fromOffset the from offset that the first record has, or the next one after a gap
+     * @param fromOffset the first offset; within a gap, reading starts at the next record
      * @param recordsMax maximum number of records, 0 or more
      * @return records in the order of their offsets, empty at the end of the log
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
@@ -512,7 +508,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Follows the log. Thread-safe.
+     * Opens a reader that starts at the given offset and waits for new records. Thread-safe.
      *
      * @param fromOffset first offset requested, between the log start and its end
      * @return a tail, to be closed by the caller
@@ -524,13 +520,13 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Calls a handler for each batch that holds an offset of a range, in order. Thread-safe.
+     * Calls a handler for each batch that overlaps an offset range, in order. Thread-safe.
      *
      * @param fromOffset first offset, between the log start and its end
      * @param toOffset end, exclusive; may be above the log end
      * @param handler called with a view that is valid during the call only
      * @throws OffsetOutOfRangeException if {@code fromOffset} is below the log start or above its end
-     * @throws StorageException if a read fails or the log is corrupt, also if the handler found that out
+     * @throws StorageException if a read fails or the log is corrupt, even if the handler detects it
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         reader.forEachBatch(fromOffset, toOffset, handler);
