@@ -250,8 +250,7 @@ class LogRetentionTest {
         }
         assertEquals(
                 "0\n0\n",
-                Files.readString(root.resolve("log-start-offset-checkpoint"))
-                        .replace("0\n1\norders 0 30\n", "0\n0\n"));
+                Files.readString(root.resolve("log-start-offset-checkpoint")).replace("0\n1\norders 0 30\n", "0\n0\n"));
     }
 
     // ST-05: a log that lost everything behind its noted start is emptied there, with all that belongs to it.
@@ -547,8 +546,7 @@ class LogRetentionTest {
         final List<Log> logs = new ArrayList<>();
         final AtomicReference<Log> cut = new AtomicReference<>();
         final Thread owner = new Thread(() -> Objects.requireNonNull(cut.get()).truncateTo(20));
-        try (LogStore store =
-                LogStore.open(root, STEADY, stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
+        try (LogStore store = LogStore.open(root, STEADY, stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
             for (int i = 0; i < 2; i++) {
                 final int other = 1 - i;
                 // Retention asks for the limit of one log, and looks at the other one then.

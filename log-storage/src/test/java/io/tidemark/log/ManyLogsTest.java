@@ -114,8 +114,7 @@ class ManyLogsTest {
     // After a clean shutdown, opening a 1 GiB log reads only the last few of its thousand batch headers. The files are
     // sparse but valid.
     @Test
-    void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path root)
-            throws IOException {
+    void shouldReadNoDataOfLargeLogsAfterACleanStop(@TempDir(factory = MemoryDisk.class) Path root) throws IOException {
         final byte[] head = new byte[100];
         final int batchBytes = headOfLargeBatch(head);
         // One log is recovered, which reads all of it: the batches are whole, and the counter sees what is read.

@@ -10,6 +10,7 @@ import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicConfig;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.Durability;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
-import io.tidemark.log.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** Converts wire commands to controller requests, and their results to wire replies. */
@@ -101,7 +101,8 @@ final class AdminCommands {
         checkKeys(command);
         if (command.topic().length() > TopicPartition.TOPIC_LENGTH_MAX) {
             // The result of each target would repeat the name.
-            throw new IllegalArgumentException("the topic name is too long: length=" + command.topic().length() + ", max=" + TopicPartition.TOPIC_LENGTH_MAX);
+            throw new IllegalArgumentException("the topic name is too long: length="
+                    + command.topic().length() + ", max=" + TopicPartition.TOPIC_LENGTH_MAX);
         }
         boolean isForAll = command.targets().isEmpty();
         if (isForAll && (kind == PartitionChanges.Kind.REASSIGN || kind == PartitionChanges.Kind.ELECT_UNCLEAN)) {

@@ -1,31 +1,31 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.CoordinationCalls;
+import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.LeaderSelector;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.Set;
-import java.util.HashSet;
-import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.ReadMode;
-import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.controller.LeaderSelector;
-import io.tidemark.conductor.cluster.KnownBroker;
-import io.tidemark.conductor.cluster.CoordinationCalls;
 import org.slf4j.event.Level;
 
 /**
@@ -172,7 +172,9 @@ final class ClusterChangeLogger {
         } else if (!isRegistered(member)) {
             reason = brokers.containsKey(member.broker()) ? "has a new incarnation" : "is no longer registered";
         } else {
-            reason = isIn(unreachableIncarnations, member) ? "is unreachable" : "resigned or was removed by the controller";
+            reason = isIn(unreachableIncarnations, member)
+                    ? "is unreachable"
+                    : "resigned or was removed by the controller";
         }
         return "broker " + member.broker() + " " + reason;
     }
@@ -199,7 +201,10 @@ final class ClusterChangeLogger {
 
     private void warnIfRunning(Replica process, Entry stored) {
         KnownBroker known = view.broker(process.broker());
-        if (known != null && known.version().equals(stored.version()) && isRegistered(process) && !isIn(leavingIncarnations, process)) {
+        if (known != null
+                && known.version().equals(stored.version())
+                && isRegistered(process)
+                && !isIn(leavingIncarnations, process)) {
             LOG.warn(
                     "Broker {} is down: it is registered, but no longer serves its port; incarnation={},"
                             + " brokerId={}",
@@ -222,7 +227,12 @@ final class ClusterChangeLogger {
             PartitionState state = record.state();
             if (isRegistered(state.leader())) {
                 if (offline.remove(record.id())) {
-                    batcher.add(Level.INFO, "Restored a leader for", view.nameOf(record.id()), "", () -> "a replica was elected");
+                    batcher.add(
+                            Level.INFO,
+                            "Restored a leader for",
+                            view.nameOf(record.id()),
+                            "",
+                            () -> "a replica was elected");
                 }
             } else if (LeaderSelector.afterBrokerChange(state, brokers).isEmpty() && offline.add(record.id())) {
                 String reason = "the last leader was broker " + state.leader().broker()

@@ -4,7 +4,9 @@ import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.LogEnd;
+import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicState;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.PartitionId;
@@ -32,8 +34,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.agrona.concurrent.UnsafeBuffer;
-import io.tidemark.log.TopicPartition;
-import io.tidemark.controller.TopicCreation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,7 +212,8 @@ final class ControlRequests {
         for (UpdateStatesRequestDecoder.StatesDecoder state : request.states()) {
             UUID topicId = new UUID(state.topicIdHigh(), state.topicIdLow());
             if (state.partition() < 0 || state.partition() >= TopicCreation.PARTITIONS_MAX) {
-                throw new WireFormatException("partition out of range: message=UpdateStatesRequest, partition=" + state.partition());
+                throw new WireFormatException(
+                        "partition out of range: message=UpdateStatesRequest, partition=" + state.partition());
             }
             PartitionId id = new PartitionId(topicId, state.partition());
             StateVersion version = new StateVersion(state.createRevision(), state.modRevision(), state.casToken());

@@ -6,13 +6,13 @@ import io.tidemark.fetch.Requester;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.ReplyCodes;
 import io.tidemark.wire.Role;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.tidemark.wire.FrameDescriptor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An accepted connection, with the peer's identity and flow control. Owned by the lane.
@@ -111,7 +111,10 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
         if (!closed) {
             if (FrameDescriptor.frameLength(length, 0) > FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT) {
                 // Replies quote their requests, so the peer controls this size.
-                LOG.warn("Closing a connection because a reply exceeds the frame limit: peer={}, bytes={}", connection.remoteAddress(), length);
+                LOG.warn(
+                        "Closing a connection because a reply exceeds the frame limit: peer={}, bytes={}",
+                        connection.remoteAddress(),
+                        length);
                 closeAfterReply();
                 return;
             }

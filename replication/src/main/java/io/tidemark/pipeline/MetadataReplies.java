@@ -13,10 +13,10 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.MetadataReplyEncoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.LinkedHashSet;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes metadata replies from a cluster image. */

@@ -109,7 +109,8 @@ final class RequestDispatcher {
         long incarnation = hello.incarnation();
         String cluster = hello.clusterId();
         if (role == Role.FOLLOWER && (broker < 0 || incarnation < 0)) {
-            throw new WireFormatException("invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
+            throw new WireFormatException(
+                    "invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
         }
         ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
         if (endpoint != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
@@ -190,7 +191,8 @@ final class RequestDispatcher {
         FetchRequestDecoder request = reader.fetchRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         for (FetchRequestDecoder.PartitionsDecoder entry : request.partitions()) {
             if (entry.partition() < 0) {
-                throw new WireFormatException("negative partition: message=FetchRequest, partition=" + entry.partition());
+                throw new WireFormatException(
+                        "negative partition: message=FetchRequest, partition=" + entry.partition());
             }
         }
         event.fetchRequest = request.sbeRewind();

@@ -2,9 +2,9 @@ package io.tidemark.wire;
 
 import static io.tidemark.wire.FrameDescriptor.BYTE_ORDER;
 
+import io.tidemark.wire.sbe.GroupSizeEncodingDecoder;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import java.util.List;
-import io.tidemark.wire.sbe.GroupSizeEncodingDecoder;
 import org.agrona.DirectBuffer;
 
 /**
@@ -97,7 +97,8 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
                     + ".blockLength, value=" + entryLength + ", expected=" + blockLength);
         }
         if (count > GroupSizeEncodingDecoder.numInGroupMaxValue()) {
-            throw new WireFormatException("too many group entries: message=" + message + ", field=" + name + ".numInGroup=" + count);
+            throw new WireFormatException(
+                    "too many group entries: message=" + message + ", field=" + name + ".numInGroup=" + count);
         }
         int at = from + GROUP_HEADER_LENGTH;
         if (groups.isEmpty() && data.isEmpty()) {
@@ -122,7 +123,8 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
             throw outOfFrame(message, field, length, (long) limit - from - DATA_HEADER_LENGTH);
         }
         if (length > DATA_LENGTH_MAX) {
-            throw new WireFormatException("field is too long: message=" + message + ", field=" + field + ", length=" + length + ", max=" + DATA_LENGTH_MAX);
+            throw new WireFormatException("field is too long: message=" + message + ", field=" + field + ", length="
+                    + length + ", max=" + DATA_LENGTH_MAX);
         }
         return from + DATA_HEADER_LENGTH + (int) length;
     }

@@ -107,7 +107,8 @@ class BrokerLogLinesTest {
         cluster.start(3);
         awaitLine("INFO Restored a leader for orders-");
 
-        assertEquals(1, lines.stream().filter(line -> line.contains("No leader for")).count(), lines::toString);
+        assertEquals(
+                1, lines.stream().filter(line -> line.contains("No leader for")).count(), lines::toString);
     }
 
     private void create(int minIsr, List<List<Integer>> assignment) {

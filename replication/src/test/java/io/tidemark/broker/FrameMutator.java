@@ -10,7 +10,21 @@ import java.util.zip.CRC32C;
 @SuppressWarnings("ByteBufferBackingArray") // Every buffer here wraps a whole array.
 final class FrameMutator {
     private static final long[] EDGES = {
-        0, 1, 2, -1, -2, 127, 128, 255, 32_767, 65_535, 1 << 24, Integer.MAX_VALUE, Integer.MIN_VALUE, Long.MAX_VALUE, Long.MIN_VALUE
+        0,
+        1,
+        2,
+        -1,
+        -2,
+        127,
+        128,
+        255,
+        32_767,
+        65_535,
+        1 << 24,
+        Integer.MAX_VALUE,
+        Integer.MIN_VALUE,
+        Long.MAX_VALUE,
+        Long.MIN_VALUE
     };
     private static final String TEXT = "0129-./\"";
     private static final int BATCH_CRC = 17;

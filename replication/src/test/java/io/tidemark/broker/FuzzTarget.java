@@ -58,14 +58,20 @@ final class FuzzTarget implements AutoCloseable {
         cluster.startAll(2);
         try (Client client = Client.connect(cluster.addresses())) {
             for (String name : List.of("orders", "admin")) {
-                client.admin().createTopic(NewTopic.builder(name).assignment(List.of(List.of(1, 2))).minIsr(1).build());
+                client.admin()
+                        .createTopic(NewTopic.builder(name)
+                                .assignment(List.of(List.of(1, 2)))
+                                .minIsr(1)
+                                .build());
             }
             client.producer().send("orders", null, new byte[1]).join();
         }
         Cluster.await("a full ISR", () -> cluster.state("orders", 0).isr().size() == 2);
         samples = new SampleRequests(
                 cluster.read(MetadataKeys.CLUSTER_ID).orElseThrow().valueText(),
-                MetadataJson.decodeTopic("orders", cluster.read(MetadataKeys.topic("orders")).orElseThrow().value()),
+                MetadataJson.decodeTopic(
+                        "orders",
+                        cluster.read(MetadataKeys.topic("orders")).orElseThrow().value()),
                 cluster.state("orders", 0));
         threadIds = Arrays.stream(THREADS.dumpAllThreads(false, false, 0))
                 .filter(thread -> thread.getThreadName().startsWith("tidemark-1-"))
@@ -143,8 +149,17 @@ final class FuzzTarget implements AutoCloseable {
         assertNotFailed();
         assertEquals(0L, cluster.broker(1).counters().get("partitions.failed"));
         try (Client client = Client.connect(cluster.addresses())) {
-            client.admin().createTopic(NewTopic.builder("afterwards").assignment(List.of(List.of(1))).minIsr(1).build());
-            assertEquals(0, client.producer().send("afterwards", null, new byte[1]).join().offset());
+            client.admin()
+                    .createTopic(NewTopic.builder("afterwards")
+                            .assignment(List.of(List.of(1)))
+                            .minIsr(1)
+                            .build());
+            assertEquals(
+                    0,
+                    client.producer()
+                            .send("afterwards", null, new byte[1])
+                            .join()
+                            .offset());
         }
     }
 

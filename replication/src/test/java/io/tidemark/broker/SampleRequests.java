@@ -47,10 +47,23 @@ final class SampleRequests {
         List<Sample> all = new ArrayList<>(List.of(hello(Role.CLIENT), fetch(0), fetch(1), describe(1)));
         all.add(produce(Compression.NONE, 1, -1));
         all.add(produce(Compression.GZIP, -1, 7));
-        writer.consumeRequest().correlationId(1).topicIdHigh(high).topicIdLow(low).partition(0).leaderEpoch(-1)
-                .fetchOffset(0).maxBytes(1024).maxWaitMs(1).lastFetchedEpoch(-1);
+        writer.consumeRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1)
+                .fetchOffset(0)
+                .maxBytes(1024)
+                .maxWaitMs(1)
+                .lastFetchedEpoch(-1);
         all.add(written(Role.CLIENT));
-        writer.offsetsRequest().correlationId(1).topicIdHigh(high).topicIdLow(low).partition(0).leaderEpoch(-1);
+        writer.offsetsRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1);
         all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
         writer.initProducerIdRequest().correlationId(1).previousProducerId(7).previousEpoch((short) 0);
@@ -69,8 +82,13 @@ final class SampleRequests {
     }
 
     Sample hello(Role role, String cluster) {
-        writer.hello().protocolVersion(FrameDescriptor.PROTOCOL_VERSION).role((short) role.code()).lane(0)
-                .brokerId(follower.broker()).incarnation(follower.incarnation()).controllerEpoch(state.controllerEpoch())
+        writer.hello()
+                .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
+                .role((short) role.code())
+                .lane(0)
+                .brokerId(follower.broker())
+                .incarnation(follower.incarnation())
+                .controllerEpoch(state.controllerEpoch())
                 .clusterId(cluster);
         return written(role);
     }
@@ -87,10 +105,22 @@ final class SampleRequests {
     }
 
     Sample fetch(int sequence) {
-        var request = writer.fetchRequest().correlationId(1).brokerId(follower.broker()).incarnation(follower.incarnation())
-                .sessionSequence(sequence).maxWaitMs(0).maxBytes(1024);
-        request.partitionsCount(1).next().topicIdHigh(high).topicIdLow(low).partition(0).leaderEpoch(state.leaderEpoch())
-                .fetchOffset(1).flushedOffset(0).lastFetchedEpoch(0);
+        var request = writer.fetchRequest()
+                .correlationId(1)
+                .brokerId(follower.broker())
+                .incarnation(follower.incarnation())
+                .sessionSequence(sequence)
+                .maxWaitMs(0)
+                .maxBytes(1024);
+        request.partitionsCount(1)
+                .next()
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(state.leaderEpoch())
+                .fetchOffset(1)
+                .flushedOffset(0)
+                .lastFetchedEpoch(0);
         request.forgottenCount(1).next().topicIdHigh(high).topicIdLow(low).partition(1);
         return written(Role.FOLLOWER);
     }
@@ -104,10 +134,23 @@ final class SampleRequests {
     private Sample updateStates(long epoch) {
         byte[] topicJson = MetadataJson.encode(topic);
         byte[] stateJson = MetadataJson.encode(state);
-        var request = writer.updateStatesRequest().correlationId(1).controllerBroker(1).controllerEpoch(epoch).full((short) 0);
-        request.statesCount(1).next().topicIdHigh(high).topicIdLow(low).partition(0).createRevision(1).modRevision(1)
-                .casToken(1).asksLogEnd((short) 1).topicName(topic.name())
-                .putTopicJson(topicJson, 0, topicJson.length).putStateJson(stateJson, 0, stateJson.length);
+        var request = writer.updateStatesRequest()
+                .correlationId(1)
+                .controllerBroker(1)
+                .controllerEpoch(epoch)
+                .full((short) 0);
+        request.statesCount(1)
+                .next()
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .createRevision(1)
+                .modRevision(1)
+                .casToken(1)
+                .asksLogEnd((short) 1)
+                .topicName(topic.name())
+                .putTopicJson(topicJson, 0, topicJson.length)
+                .putStateJson(stateJson, 0, stateJson.length);
         request.deletedCount(1).next().topicIdHigh(1).topicIdLow(2);
         return written(Role.CONTROLLER);
     }
@@ -119,8 +162,14 @@ final class SampleRequests {
         int first = producerId < 0 ? -1 : 0;
         byte[] payload = new byte[batch.build(producerId, (short) first, first)];
         batch.buffer().getBytes(0, payload);
-        writer.produceRequest().correlationId(1).topicIdHigh(high).topicIdLow(low).partition(0).leaderEpoch(-1)
-                .acks((byte) acks).timeoutMs(100);
+        writer.produceRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1)
+                .acks((byte) acks)
+                .timeoutMs(100);
         return new Sample(Role.CLIENT, writer.copy(), payload);
     }
 
@@ -131,9 +180,11 @@ final class SampleRequests {
             case ALTER_TOPIC -> Map.of("retention.ms", "100000", AdminSettings.MIN_ISR, "1");
             default -> Map.of();
         };
-        String name = operation == AdminOperation.CREATE_TOPIC || operation == AdminOperation.DELETE_TOPIC ? "new" : "admin";
+        String name =
+                operation == AdminOperation.CREATE_TOPIC || operation == AdminOperation.DELETE_TOPIC ? "new" : "admin";
         int partition = operation == AdminOperation.ADD_PARTITIONS ? 1 : 0;
-        return admin(new AdminCommand(operation.code(), 100, name, settings, List.of(new AdminCommand.Target(name, partition, List.of(1)))));
+        return admin(new AdminCommand(
+                operation.code(), 100, name, settings, List.of(new AdminCommand.Target(name, partition, List.of(1)))));
     }
 
     Sample admin(AdminCommand command) {

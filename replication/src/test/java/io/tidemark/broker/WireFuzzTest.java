@@ -75,7 +75,10 @@ class WireFuzzTest {
         }
         for (Role role : Role.values()) {
             for (int i = 0; i < MUTATIONS; i++) {
-                send(Until.HANDLED, mutate(mutator, samples.hello(role)), samples.fetch(0).frame());
+                send(
+                        Until.HANDLED,
+                        mutate(mutator, samples.hello(role)),
+                        samples.fetch(0).frame());
             }
         }
         target.assertServing();
@@ -111,7 +114,10 @@ class WireFuzzTest {
             assertTrue(allocated < ALLOCATION_MAX, "allocated=" + allocated);
             return isOpen;
         } catch (IOException | AssertionError failure) {
-            throw new AssertionError("last frames: " + Arrays.stream(frames).map(WireFuzzTest::hex).toList(), failure);
+            throw new AssertionError(
+                    "last frames: "
+                            + Arrays.stream(frames).map(WireFuzzTest::hex).toList(),
+                    failure);
         }
     }
 
@@ -123,7 +129,10 @@ class WireFuzzTest {
     @Test
     void shouldSurviveRequestsWhoseRepliesWouldBeHuge() throws IOException {
         byte[] hello = samples.hello(Role.CLIENT).frame();
-        assertTrue(send(Until.REPLIED, hello, samples.metadata(Collections.nCopies(65_534, "orders")).frame()));
+        assertTrue(send(
+                Until.REPLIED,
+                hello,
+                samples.metadata(Collections.nCopies(65_534, "orders")).frame()));
         assertTrue(target.replies.values().stream().allMatch(reply -> reply.length < 1 << 16));
 
         assertTrue(send(Until.REPLIED, hello, admin(AdminOperation.ELECT_PREFERRED, "x".repeat(1 << 16), 1000)));
@@ -138,7 +147,8 @@ class WireFuzzTest {
 
     private byte[] admin(AdminOperation operation, String topic, int targets) {
         var all = Collections.nCopies(targets, new AdminCommand.Target("", 0, List.of()));
-        return samples.admin(new AdminCommand(operation.code(), 100, topic, Map.of(), all)).frame();
+        return samples.admin(new AdminCommand(operation.code(), 100, topic, Map.of(), all))
+                .frame();
     }
 
     @Test

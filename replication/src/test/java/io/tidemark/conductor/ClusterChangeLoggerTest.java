@@ -38,7 +38,9 @@ class ClusterChangeLoggerTest {
             changes.brokersChanged();
             if (stored.equals("leaving")) {
                 byte[] value = MetadataJson.encode(broker.registration().leaving());
-                cluster.commit(Txn.builder().update(MetadataKeys.brokerId(2), value, broker.version()).build());
+                cluster.commit(Txn.builder()
+                        .update(MetadataKeys.brokerId(2), value, broker.version())
+                        .build());
             } else if (stored.equals("deregistered")) {
                 cluster.delete(MetadataKeys.brokerId(2));
             }
@@ -47,7 +49,11 @@ class ClusterChangeLoggerTest {
             changes.tick(TimeUnit.MINUTES.toNanos(1), cluster.client("1"), new CoordinationCalls(cluster.queue("1")));
             cluster.settle();
 
-            assertEquals(warnings, lines.list.stream().filter(line -> line.getFormattedMessage().contains("Broker 2 is down")).count());
+            assertEquals(
+                    warnings,
+                    lines.list.stream()
+                            .filter(line -> line.getFormattedMessage().contains("Broker 2 is down"))
+                            .count());
         } finally {
             logger.detachAppender(lines);
             logger.setLevel(previous);
