@@ -128,7 +128,7 @@ public final class Broker implements AutoCloseable {
         return config.brokerId();
     }
 
-    /** Returns the advertised {@code host:port}, with the port that was actually bound. */
+    /** Returns the advertised {@code host:port}. The port defaults to the one that was bound. */
     public String address() {
         return config.advertisedHost() + ":" + port;
     }

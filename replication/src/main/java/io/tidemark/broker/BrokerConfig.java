@@ -153,6 +153,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.ADVERTISED_HOST.get(values.byName);
     }
 
+    /** Returns the port that clients and other brokers connect to, or 0 for the bound port. */
+    public int advertisedPort() {
+        return BrokerSetting.ADVERTISED_PORT.get(values.byName);
+    }
+
     /** Returns the port to listen on. */
     public int port() {
         return BrokerSetting.PORT.get(values.byName);
@@ -388,6 +393,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder advertisedHost(String value) {
             return set(BrokerSetting.ADVERTISED_HOST, value);
+        }
+
+        /**
+         * Sets the port that clients and other brokers connect to, for a broker behind a proxy or a port mapping. 0 to
+         * 65535; the default, 0, advertises the bound port. Key: {@code advertised.port}.
+         */
+        public Builder advertisedPort(int value) {
+            return set(BrokerSetting.ADVERTISED_PORT, value);
         }
 
         /** Sets the port to listen on. 0 to 65535; the default, 0, selects a free port. Key: {@code port}. */

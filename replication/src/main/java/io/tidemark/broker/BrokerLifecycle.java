@@ -59,7 +59,7 @@ final class BrokerLifecycle {
     }
 
     /**
-     * Starts all components, waits until the broker is serving, and returns the bound port.
+     * Starts all components, waits until the broker is serving, and returns the advertised port.
      *
      * @throws BrokerStartException if a component cannot start; the caller must then call {@link #close}
      */
@@ -95,7 +95,7 @@ final class BrokerLifecycle {
                 thrown -> conductor.fail("the conductor has failed: " + thrown, thrown));
         awaitStarted(conductor, deadlineNs);
         checkStart();
-        return created.lanes().get(0).address().join().getPort();
+        return created.advertisedPort();
     }
 
     /** Ends the start if one of the broker's threads has failed or the caller was interrupted. */

@@ -50,6 +50,7 @@ record BrokerSetting<T>(
             withoutKey("coordinationSecurity", CoordinationSecurity.none());
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");
+    static final BrokerSetting<Integer> ADVERTISED_PORT = integer("advertisedPort", "advertised.port", 0, 0, 65535);
     static final BrokerSetting<Integer> PORT = integer("port", "port", 0, 0, 65535);
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);

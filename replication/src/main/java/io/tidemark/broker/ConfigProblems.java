@@ -72,6 +72,10 @@ final class ConfigProblems {
         } else if (advertisedHost.equals("0.0.0.0") || advertisedHost.equals("::")) {
             problems.add("advertisedHost must be an address that others can connect to: advertisedHost="
                     + advertisedHost + "; set it explicitly when host=" + host);
+        } else if (advertisedHost.matches("[^:]*:[^:]*|.*]:.*|.*[/,\\s].*")) {
+            // An IPv6 address has at least two colons, and none after a closing bracket.
+            problems.add("advertisedHost must be one host name or IP address, without a scheme or port: advertisedHost="
+                    + advertisedHost + "; set the port with advertised.port or port");
         }
     }
 

@@ -130,11 +130,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         this.controller = new ControllerDriver(brokerId, coordination, queue, callbacks, callbacks);
     }
 
-    /** Sets the lanes and the listening port. Must be called before the agent's thread starts. */
-    public void attach(List<LaneAgent> agents, int boundPort) {
+    /** Sets the lanes and the advertised port. Must be called before the agent's thread starts. */
+    public void attach(List<LaneAgent> agents, int advertisedPort) {
         lanes = new Lanes(agents.stream().map(LaneAgent::proxy).toList());
         laneWatchdog = new LaneWatchdog(agents, context.identity().sessionTtl().toNanos(), log);
-        port = boundPort;
+        port = advertisedPort;
     }
 
     public ClusterImage image() {

@@ -39,6 +39,7 @@ import org.agrona.concurrent.NanoClock;
 /** Creates and connects a broker's agents. The owner starts them and chooses their threads. Not thread-safe. */
 public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
+    private final int portOverride;
     private final LogStore store;
     private final CountedCoordination coordination;
     private final MaintenanceAgent maintenance;
@@ -66,6 +67,7 @@ public final class BrokerAgents {
         this.store = store;
         this.coordination = new CountedCoordination(coordination);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
+        portOverride = config.advertisedPort();
         maintenance = new MaintenanceAgent(
                 threadName(config, "maintenance"), config.brokerId(), store, logConfig(config), seams.nanoClock());
         ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
@@ -204,7 +206,13 @@ public final class BrokerAgents {
 
     /** Registers the lanes with the conductor. All must have started. */
     public void attachLanes() {
-        conductor.attach(lanes(), lanes.get(0).address().join().getPort());
+        conductor.attach(lanes(), advertisedPort());
+    }
+
+    /** Returns the port that others connect to. Lane 0 must have started. */
+    public int advertisedPort() {
+        int boundPort = lanes.get(0).address().join().getPort();
+        return portOverride == 0 ? boundPort : portOverride;
     }
 
     private Map<String, Long> count() {
