@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Records what clients sent and read, and checks it as a black box, like the queue checker in Jepsen's Redpanda test
@@ -50,7 +52,7 @@ final class History {
     }
 
     private final List<Sent> sent = new ArrayList<>();
-    private final Map<Integer, TreeMap<Long, Long>> read = new TreeMap<>();
+    private final Map<Integer, NavigableMap<Long, Long>> read = new TreeMap<>();
     private int acks;
     private int pending;
 
@@ -106,35 +108,46 @@ final class History {
     /** Marks the records from an offset on as lost. Later reads at these offsets return other records. */
     void lose(int partition, long fromOffset, List<Long> ids) {
         ids.forEach(id -> record(id).isLost = true);
-        TreeMap<Long, Long> values = read.get(partition);
+        NavigableMap<Long, Long> values = read.get(partition);
         if (values != null) {
             values.tailMap(fromOffset, true).clear();
         }
     }
 
-    void check() {
+    /** Returns the record ids read so far, by partition and offset. */
+    Map<Integer, NavigableMap<Long, Long>> reads() {
+        return read;
+    }
+
+    void checkReads(BiConsumer<Anomaly, String> report) {
         Map<Long, Long> placeOf = new HashMap<>();
         read.forEach((partition, values) -> {
             Map<Integer, Long> lastOf = new HashMap<>();
             values.forEach((offset, id) -> {
                 Sent record = record(id);
                 if (record.outcome == Outcome.REFUSED) {
-                    throw new SimViolation("I-18", "definitely rejected, yet read at offset " + offset + ": " + record);
+                    report.accept(
+                            Anomaly.REJECTED_BUT_STORED,
+                            "definitely rejected, yet read at offset " + offset + ": " + record);
                 }
                 Long place = placeOf.putIfAbsent(id, offset);
                 if (place != null && record.idempotent) {
-                    throw new SimViolation("I-19", "stored twice, at " + place + " and " + offset + ": " + record);
+                    report.accept(Anomaly.DUPLICATED, "stored twice, at " + place + " and " + offset + ": " + record);
                 }
-                if (record.idempotent) {
+                if (place == null && record.idempotent) {
                     Long last = lastOf.put(record.producer, id);
                     if (last != null && last > id) {
-                        throw new SimViolation("I-19", "stored after the later record " + last + ": " + record);
+                        report.accept(Anomaly.REORDERED, "stored after the later record " + last + ": " + record);
                     }
                 }
             });
         });
+    }
+
+    void check() {
+        checkReads(History::fail);
         for (Sent record : sent) {
-            TreeMap<Long, Long> values = read.get(record.partition);
+            NavigableMap<Long, Long> values = read.get(record.partition);
             if (isKept(record) && values != null && !values.isEmpty()) {
                 Long at = values.get(record.offset);
                 if (record.offset >= 0 && record.offset <= values.lastKey() && (at == null || at != record.id)) {
@@ -145,21 +158,29 @@ final class History {
         }
     }
 
+    private static void fail(Anomaly anomaly, String text) {
+        throw anomaly.violation(text);
+    }
+
     private static boolean isKept(Sent record) {
         return record.outcome == Outcome.OK && record.waitsForAll && !record.isLost;
     }
 
     /** Checks, at the end of a run, that every record acknowledged with acks ALL was read. */
     void checkAllRead() {
+        checkAllRead(History::fail);
+    }
+
+    void checkAllRead(BiConsumer<Anomaly, String> report) {
         for (Sent record : sent) {
             if (isKept(record)) {
-                TreeMap<Long, Long> values = read.get(record.partition);
+                NavigableMap<Long, Long> values = read.get(record.partition);
                 Long at = values == null || record.offset < 0 ? null : values.get(record.offset);
                 boolean found = record.offset < 0
                         ? values != null && values.containsValue(record.id)
                         : at != null && at == record.id;
                 if (!found) {
-                    throw new SimViolation("I-03", "acknowledged, but never read: " + record);
+                    report.accept(Anomaly.LOST, "acknowledged, but never read: " + record);
                 }
             }
         }

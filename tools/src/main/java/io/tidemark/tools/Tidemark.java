@@ -13,6 +13,7 @@ import io.tidemark.tools.demo.ZooKeeperCommand;
 import io.tidemark.tools.log.LogCommand;
 import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
+import io.tidemark.tools.soak.SoakCommand;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -79,6 +80,7 @@ public final class Tidemark implements Runnable {
                 .addSubcommand(new DemoCommand(terminal, Tidemark.class))
                 .addSubcommand(new DemoHostCommand(terminal))
                 .addSubcommand(new DrillCommand(terminal, Tidemark.class))
+                .addSubcommand(new SoakCommand(terminal, MeasuredMain.class))
                 .addSubcommand(new SimulateCommand(terminal))
                 .addSubcommand(new ZooKeeperCommand(terminal));
         line.setCaseInsensitiveEnumValuesAllowed(true);

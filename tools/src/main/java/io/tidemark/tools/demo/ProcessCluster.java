@@ -2,6 +2,7 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.coordination.Coordination;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.tools.system.ChildProcesses;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Brokers in child processes, which are killed with SIGKILL. */
@@ -31,8 +31,7 @@ final class ProcessCluster implements Cluster {
     private final List<String> subcommand;
     private final Map<Integer, Integer> ports;
     private final Map<Integer, ChildProcess> children = new ConcurrentSkipListMap<>();
-    private final List<ChildProcess> all = new ArrayList<>();
-    private boolean isDestroyed;
+    private final ChildProcesses all = new ChildProcesses();
 
     /**
      * Creates a cluster without starting it.
@@ -61,26 +60,16 @@ final class ProcessCluster implements Cluster {
         service.start(new CoordinationService.Starter() {
             @Override
             public ChildProcess start(ChildProcess.Command command) {
-                return startChild(command.name(), () -> ChildProcess.start(command));
+                return all.start(command.name(), () -> ChildProcess.start(command));
             }
 
             @Override
             public ChildProcess start(ChildProcess.Program program) {
-                return startChild(program.name(), () -> ChildProcess.start(program));
+                return all.start(program.name(), () -> ChildProcess.start(program));
             }
         });
         ports.keySet().forEach(this::startBroker);
         children.forEach(this::awaitReady);
-    }
-
-    /** Synchronized with {@link #destroy}, so that no child starts after it. */
-    private synchronized ChildProcess startChild(String name, Supplier<ChildProcess> starter) {
-        if (isDestroyed) {
-            throw new CommandFailure("cannot start " + name + ": the demo is shutting down");
-        }
-        ChildProcess child = starter.get();
-        all.add(child);
-        return child;
     }
 
     private void startBroker(int broker) {
@@ -107,7 +96,7 @@ final class ProcessCluster implements Cluster {
                 JVM_OPTIONS,
                 arguments,
                 directory.resolve("logs").resolve("broker-" + broker + ".log"));
-        ChildProcess child = startChild(command.name(), () -> ChildProcess.start(command));
+        ChildProcess child = all.start(command.name(), () -> ChildProcess.start(command));
         children.put(broker, child);
     }
 
@@ -186,13 +175,7 @@ final class ProcessCluster implements Cluster {
 
     @Override
     public void destroy() {
-        List<ChildProcess> ending;
-        synchronized (this) {
-            isDestroyed = true;
-            ending = List.copyOf(all);
-        }
-        ending.forEach(ChildProcess::kill);
-        ending.forEach(child -> child.awaitEnd(DESTROY_TIMEOUT));
+        all.destroy();
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.Callable;
 import org.apache.zookeeper.server.embedded.ExitHandler;
@@ -20,7 +22,7 @@ public final class ZooKeeperCommand implements Callable<Integer> {
     public static final String READY = "ready zookeeper=";
 
     private static final Duration GRACE = Duration.ofSeconds(10);
-    private static final long START_TIMEOUT_MS = 30_000;
+    private static final long START_TIMEOUT_MS = 120_000;
 
     /** ZooKeeper allows sessions of 2 to 20 ticks, which must include the broker's 6 s. */
     private static final int TICK_TIME_MS = 1_000;
@@ -29,6 +31,9 @@ public final class ZooKeeperCommand implements Callable<Integer> {
 
     @Option(names = "--data", paramLabel = "DIR", required = true, description = "The server's directory.")
     private Path data = Path.of("");
+
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Set one ZooKeeper key; may be repeated.")
+    private Map<String, String> settings = new HashMap<>();
 
     public ZooKeeperCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -43,6 +48,7 @@ public final class ZooKeeperCommand implements Callable<Integer> {
         properties.setProperty("tickTime", Integer.toString(TICK_TIME_MS));
         properties.setProperty("maxClientCnxns", "0");
         properties.setProperty("admin.enableServer", "false");
+        settings.forEach(properties::setProperty);
         try (ZooKeeperServerEmbedded server = ZooKeeperServerEmbedded.builder()
                         .baseDir(data)
                         .configuration(properties)

@@ -181,6 +181,13 @@ public final class ChildProcess {
         }
     }
 
+    /** Stops the process and its descendants with SIGSTOP until the result is closed. */
+    public TemporaryChange pause() {
+        List<String> pids = new ArrayList<>(List.of(Long.toString(pid())));
+        process.descendants().forEach(child -> pids.add(Long.toString(child.pid())));
+        return TemporaryChange.apply("pause " + name, "kill -STOP \"$@\"", "kill -CONT \"$@\"", pids);
+    }
+
     /** Sends SIGTERM. */
     public void terminate() {
         captureDescendants();

@@ -1,6 +1,9 @@
 package io.tidemark.tools.system;
 
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -13,6 +16,24 @@ public final class Machine {
 
     public static long nanoTime() {
         return System.nanoTime();
+    }
+
+    public static LocalTime timeOfDay() {
+        return LocalTime.now(ZoneId.systemDefault());
+    }
+
+    public static long heapBytesMax() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    /** Waits for the whole duration, or throws {@link CommandFailure} if the thread is interrupted. */
+    public static void delay(Duration duration) {
+        try {
+            TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CommandFailure("interrupted while waiting", e);
+        }
     }
 
     /** Parks the calling thread. May return early. */

@@ -81,6 +81,13 @@ public final class Worker implements AutoCloseable {
         }
     }
 
+    /** Starts a task that has no result. */
+    public Task<?> run(Runnable action) {
+        Task<?> task = prepare(Executors.callable(action));
+        task.start();
+        return task;
+    }
+
     /** Creates a task without starting it. */
     public <T> Task<T> prepare(Callable<T> action) {
         Task<T> task = new Task<>(new FutureTask<>(action), executor);

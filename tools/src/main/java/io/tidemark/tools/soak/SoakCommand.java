@@ -1,0 +1,121 @@
+package io.tidemark.tools.soak;
+
+import io.tidemark.tools.system.ChildProcesses;
+import io.tidemark.tools.system.Directories;
+import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Terminal;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code tidemark soak}: runs a cluster of processes under load and overlapping faults. */
+@Command(
+        name = "soak",
+        description = {
+            "Runs a local cluster under load and overlapping faults.",
+            "Starts three brokers and three coordination members. Exits with 0 only if the cluster always recovers, "
+                    + "no record is lost, duplicated or reordered, and no broker leaks resources."
+        })
+public final class SoakCommand implements Callable<Integer> {
+    private static final int HISTORY_BYTES_PER_RECORD = 500;
+
+    private final Terminal terminal;
+    private final Class<?> mainClass;
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Option(names = "--coordination", paramLabel = "zk|etcd", description = "The service to start (default: zk).")
+    private Ensemble.Backend backend = Ensemble.Backend.ZK;
+
+    @Option(
+            names = "--minutes",
+            paramLabel = "M",
+            description = "How long to start new rounds of faults; may be a fraction (default: 20).")
+    private double minutes = 20;
+
+    @Option(names = "--seed", paramLabel = "S", description = "The seed of the fault plan (default: 1).")
+    private long seed = 1;
+
+    @Option(names = "--rate", paramLabel = "N", description = "Checked records per second (default: 500).")
+    private int rate = 500;
+
+    @Option(
+            names = "--faults",
+            paramLabel = "KIND",
+            split = ",",
+            description = "The faults to inject (default: all): ${COMPLETION-CANDIDATES}.")
+    private Set<Fault.Kind> faults = new HashSet<>();
+
+    @Option(
+            names = "--plant",
+            paramLabel = "ERROR",
+            split = ",",
+            description = "Add an error that must fail the run: loss, duplicate or reordering.")
+    private Set<CheckedLoad.Plant> plants = new HashSet<>();
+
+    @Option(
+            names = "--directory",
+            paramLabel = "DIR",
+            description = "A new or empty directory for logs and data, which is kept "
+                    + "(default: a temporary one, deleted if the run passes).")
+    private @Nullable Path directory;
+
+    /** Child JVMs run {@code mainClass} with a directory for resource usage requests, followed by a command. */
+    public SoakCommand(Terminal terminal, Class<?> mainClass) {
+        this.terminal = terminal;
+        this.mainClass = mainClass;
+    }
+
+    @Override
+    public Integer call() {
+        Soak.Options options = options();
+        Path root = (directory == null ? Directories.createTemporary("tidemark-soak-") : directory).toAbsolutePath();
+        Directories.createEmpty(root);
+        SoakReport report = new SoakReport(terminal.out());
+        String run =
+                "coordination=" + backend.name().toLowerCase(Locale.ROOT) + " minutes=" + minutes + " seed=" + seed;
+        report.progress("starting: " + run + " directory=" + root);
+        new Soak(options, new Launcher(root, mainClass, new ChildProcesses()), report).run();
+        if (!report.hasPassed()) {
+            report.print("FAIL " + run + "; logs and data are in " + root);
+            return 1;
+        }
+        if (directory == null) {
+            Directories.delete(root);
+        }
+        report.print("PASS " + run);
+        return 0;
+    }
+
+    private Soak.Options options() {
+        boolean isInRange = minutes > 0 && minutes <= 1_440 && rate >= 100 && rate <= 100_000;
+        if (!isInRange) {
+            throw usageError("the values are out of range: minutes=" + minutes + " (above 0, up to 1440), rate=" + rate
+                    + " (100 to 100000)");
+        }
+        long records = (long) (minutes * 60 * rate);
+        long recordsMax = Machine.heapBytesMax() / HISTORY_BYTES_PER_RECORD;
+        if (records > recordsMax) {
+            throw usageError("the history would not fit in the heap: records=" + records + ", max=" + recordsMax
+                    + "; lower --rate or --minutes, or set TIDEMARK_OPTS=-XmxSIZE");
+        }
+        Set<Fault.Kind> kinds = faults.isEmpty() ? EnumSet.allOf(Fault.Kind.class) : faults;
+        return new Soak.Options(backend, Duration.ofMillis((long) (minutes * 60_000)), seed, rate, kinds, plants);
+    }
+
+    private ParameterException usageError(String message) {
+        return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
+    }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.tools;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** One round of the soak on real processes. */
+@Timeout(600)
+class SoakTest {
+    @Test
+    void shouldPassARoundOfOverlappingFaults() {
+        CommandRun run = CommandRun.of("soak", "--minutes=0.001", "--seed=1031", "--faults=kill,one-way");
+
+        assertEquals(0, run.exitCode(), run.describe());
+        for (String expected :
+                List.of("fault=kill count=1", "fault=one-way count=1", "lost=0 duplicated=0 reordered=0", "leaks=[]")) {
+            assertTrue(run.out().contains(expected), run.describe());
+        }
+    }
+
+    @Test
+    void shouldRejectBadOptions() {
+        for (String option : List.of("--minutes=0", "--minutes=NaN", "--rate=1", "--faults=x", "--coordination=x")) {
+            CommandRun run = CommandRun.of("soak", option);
+
+            assertEquals(2, run.exitCode(), run.describe());
+        }
+    }
+}

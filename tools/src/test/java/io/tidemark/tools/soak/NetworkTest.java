@@ -1,0 +1,100 @@
+package io.tidemark.tools.soak;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.tools.system.LinkProxy;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The proxy on real sockets, and the selection of links. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class NetworkTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private final Network network = new Network();
+
+    @Test
+    void shouldDelayOneDirectionWhileTheOtherContinues() throws Exception {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        CountDownLatch held = new CountDownLatch(2);
+        LinkProxy.Link link = new LinkProxy.Link(() -> true, () -> {
+            held.countDown();
+            return isOpen.get();
+        });
+        try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);
+                LinkProxy proxy = new LinkProxy(network.newPort(), server.getLocalPort(), 0, prefix -> link)) {
+            proxy.listen();
+            try (Socket client = new Socket(LOOPBACK, proxy.port());
+                    Socket target = server.accept()) {
+                target.getOutputStream().write(7);
+                target.shutdownOutput();
+                held.await();
+                client.getOutputStream().write(8);
+                assertEquals(8, target.getInputStream().read());
+                assertEquals(0, client.getInputStream().available());
+
+                isOpen.set(true);
+                assertArrayEquals(new byte[] {7}, client.getInputStream().readAllBytes());
+            }
+        }
+    }
+
+    @Test
+    void shouldRefuseConnectionsWhenToldToButNotDuringACut() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);
+                LinkProxy proxy = network.proxyToMember(1, server.getLocalPort())) {
+            proxy.listen();
+            proxy.refuse();
+            assertThrows(ConnectException.class, () -> new Socket(LOOPBACK, proxy.port()).close());
+
+            proxy.listen();
+            Runnable restore = network.cut(1, Network.COORDINATION);
+            try (Socket client = new Socket(LOOPBACK, proxy.port())) {
+                client.getOutputStream().write(9);
+                restore.run();
+                try (Socket target = server.accept()) {
+                    assertEquals(9, target.getInputStream().read());
+                }
+            }
+        }
+    }
+
+    @Test
+    void shouldBlockADirectionUntilAllItsCutsHaveEnded() {
+        Runnable both = network.cut(1, 2);
+        Runnable oneWay = network.cutOneWay(1, 2);
+        both.run();
+
+        assertFalse(network.link(1, 2).toTarget().getAsBoolean());
+        assertFalse(network.link(2, 1).toClient().getAsBoolean());
+        assertTrue(network.link(2, 1).toTarget().getAsBoolean());
+        oneWay.run();
+        assertTrue(network.link(1, 2).toTarget().getAsBoolean());
+    }
+
+    @Test
+    void shouldReadTheSenderFromAReleasedHello() throws IOException {
+        String hello = Files.readAllLines(Path.of("src/test/resources/released/frames.txt")).stream()
+                .filter(line -> line.startsWith("hello\t"))
+                .findFirst()
+                .orElseThrow();
+
+        int sender = Network.sender(HexFormat.of().parseHex(hello.split("\t", -1)[1]));
+
+        assertTrue(hello.contains("brokerId=" + sender + "\t"), hello);
+    }
+}
