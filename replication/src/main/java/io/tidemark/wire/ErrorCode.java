@@ -70,7 +70,37 @@ public enum ErrorCode {
     /** The cluster is already in the requested state; nothing was changed. */
     NO_CHANGE(30, false, "the cluster is already in the requested state; nothing was changed"),
     /** Records that the consumer has read are no longer in the log. */
-    RECORDS_LOST(31, false, "records that the consumer has read are no longer in the log");
+    RECORDS_LOST(31, false, "records that the consumer has read are no longer in the log"),
+    /** The broker is not the coordinator of the group. */
+    NOT_COORDINATOR(32, true, "the broker is not the coordinator of the group"),
+    /** The group has no coordinator that can store changes now. */
+    COORDINATOR_NOT_AVAILABLE(33, true, "the group has no coordinator that can store changes now"),
+    /** The coordinator is still loading its groups. */
+    COORDINATOR_LOAD_IN_PROGRESS(34, true, "the coordinator is still loading its groups"),
+    /** The member is not in the group; it must join again without an id. */
+    UNKNOWN_MEMBER_ID(35, false, "the member is not in the group; it must join again without an id"),
+    /** The group has a different generation; the member must join again. */
+    ILLEGAL_GENERATION(36, false, "the group has a different generation; the member must join again"),
+    /** The group is rebalancing; the member must join again. */
+    REBALANCE_IN_PROGRESS(37, false, "the group is rebalancing; the member must join again"),
+    /** The member must join again with the id in the reply. */
+    MEMBER_ID_REQUIRED(38, false, "the member must join again with the id in the reply"),
+    /** Another member has joined with the same instance id. */
+    FENCED_INSTANCE_ID(39, false, "another member has joined with the same instance id"),
+    /** The member has no protocol in common with the group. */
+    INCONSISTENT_GROUP_PROTOCOL(40, false, "the member has no protocol in common with the group"),
+    /** The session timeout is out of range. */
+    INVALID_SESSION_TIMEOUT(41, false, "the session timeout is out of range"),
+    /** The group id is empty or too long. */
+    INVALID_GROUP_ID(42, false, "the group id is empty or too long"),
+    /** The group does not exist. */
+    GROUP_ID_NOT_FOUND(43, false, "the group does not exist"),
+    /** The group has active members. */
+    NON_EMPTY_GROUP(44, false, "the group has active members"),
+    /** The metadata of a committed offset is too long. */
+    OFFSET_METADATA_TOO_LARGE(45, false, "the metadata of a committed offset is too long"),
+    /** The group or its coordinator has reached a size limit. */
+    GROUP_MAX_SIZE_REACHED(46, false, "the group or its coordinator has reached a size limit");
 
     private static final ErrorCode[] CODES = values();
 

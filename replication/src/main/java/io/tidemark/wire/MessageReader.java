@@ -8,6 +8,8 @@ import io.tidemark.wire.sbe.DescribeBrokerReplyDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
+import io.tidemark.wire.sbe.GroupReplyDecoder;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.InitProducerIdReplyDecoder;
@@ -55,6 +57,8 @@ public final class MessageReader {
     private final UpdateStatesReplyDecoder updateStatesReply = new UpdateStatesReplyDecoder();
     private final DescribeBrokerRequestDecoder describeBrokerRequest = new DescribeBrokerRequestDecoder();
     private final DescribeBrokerReplyDecoder describeBrokerReply = new DescribeBrokerReplyDecoder();
+    private final GroupRequestDecoder groupRequest = new GroupRequestDecoder();
+    private final GroupReplyDecoder groupReply = new GroupReplyDecoder();
     private final WitnessRequestDecoder witnessRequest = new WitnessRequestDecoder();
     private final WitnessReplyDecoder witnessReply = new WitnessReplyDecoder();
 
@@ -166,5 +170,15 @@ public final class MessageReader {
     public WitnessReplyDecoder witnessReply(DirectBuffer buffer, int index, int length) {
         MessageShape.check(WitnessReplyDecoder.TEMPLATE_ID, buffer, index, length);
         return witnessReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public GroupRequestDecoder groupRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(GroupRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return groupRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public GroupReplyDecoder groupReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(GroupReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return groupReply.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

@@ -8,6 +8,8 @@ import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestEncoder;
 import io.tidemark.wire.sbe.FetchReplyEncoder;
 import io.tidemark.wire.sbe.FetchRequestEncoder;
+import io.tidemark.wire.sbe.GroupReplyEncoder;
+import io.tidemark.wire.sbe.GroupRequestEncoder;
 import io.tidemark.wire.sbe.HelloEncoder;
 import io.tidemark.wire.sbe.HelloReplyEncoder;
 import io.tidemark.wire.sbe.InitProducerIdReplyEncoder;
@@ -57,6 +59,8 @@ public final class MessageWriter {
     private final UpdateStatesReplyEncoder updateStatesReply = new UpdateStatesReplyEncoder();
     private final DescribeBrokerRequestEncoder describeBrokerRequest = new DescribeBrokerRequestEncoder();
     private final DescribeBrokerReplyEncoder describeBrokerReply = new DescribeBrokerReplyEncoder();
+    private final GroupRequestEncoder groupRequest = new GroupRequestEncoder();
+    private final GroupReplyEncoder groupReply = new GroupReplyEncoder();
     private final WitnessRequestEncoder witnessRequest = new WitnessRequestEncoder();
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
     private MessageEncoderFlyweight current = hello;
@@ -185,5 +189,15 @@ public final class MessageWriter {
     public WitnessReplyEncoder witnessReply() {
         current = witnessReply;
         return witnessReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public GroupRequestEncoder groupRequest() {
+        current = groupRequest;
+        return groupRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public GroupReplyEncoder groupReply() {
+        current = groupReply;
+        return groupReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

@@ -70,6 +70,20 @@ public final class Schema {
         message(0, shape("DescribeBrokerReply", 22).group(shape("counters", 8).data("name")));
         message(0, shape("WitnessRequest", 20));
         message(0, shape("WitnessReply", 21));
+        message(
+                1,
+                shape("GroupRequest", 25)
+                        .group(shape("entries", 0).data("name", "content"))
+                        .group(shape("offsets", 32).data("topic", "metadata"))
+                        .data("groupId", "memberId", "instanceId", "clientId", "protocolType"));
+        message(
+                1,
+                shape("GroupReply", 20)
+                        .group(shape("groups", 4).data("groupId", "state", "protocolType", "protocol", "leaderId"))
+                        .group(shape("members", 0)
+                                .data("memberId", "instanceId", "clientId", "subscription", "assignment"))
+                        .group(shape("offsets", 32).data("topic", "metadata"))
+                        .data("host", "memberId", "message"));
     }
 
     /** Returns whether a peer with this schema version knows the message. */

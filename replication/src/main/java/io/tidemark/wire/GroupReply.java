@@ -1,0 +1,62 @@
+package io.tidemark.wire;
+
+import java.util.List;
+
+/**
+ * The reply to a {@link GroupRequest}. Parts that the operation does not return are empty.
+ *
+ * @param coordinator the result of a Find, or with NOT_COORDINATOR the place to ask next
+ */
+public record GroupReply(
+        ErrorCode code,
+        String message,
+        Location coordinator,
+        String memberId,
+        List<Summary> groups,
+        List<Member> members,
+        List<GroupOffset> offsets) {
+    public static final GroupReply OK = of(ErrorCode.NONE, "");
+
+    /** A lane of a broker. */
+    public record Location(int brokerId, String host, int port, int lane) {
+        public static final Location UNKNOWN = new Location(-1, "", 0, 0);
+    }
+
+    /** A group. Its state is Empty, PreparingRebalance, CompletingRebalance or Stable. */
+    public record Summary(
+            String group, String state, int generation, String protocolType, String protocol, String leaderId) {}
+
+    /** A member, with its subscription for the group's protocol. */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Member(String memberId, String instanceId, String clientId, byte[] subscription, byte[] assignment) {}
+
+    public static GroupReply of(ErrorCode code, String message) {
+        return new GroupReply(code, message, Location.UNKNOWN, "", List.of(), List.of(), List.of());
+    }
+
+    public GroupReply withCoordinator(Location location) {
+        return new GroupReply(code, message, location, memberId, groups, members, offsets);
+    }
+
+    public GroupReply withMemberId(String id) {
+        return new GroupReply(code, message, coordinator, id, groups, members, offsets);
+    }
+
+    public GroupReply withGroups(List<Summary> newGroups, List<Member> newMembers) {
+        return new GroupReply(code, message, coordinator, memberId, newGroups, newMembers, offsets);
+    }
+
+    public GroupReply withOffsets(List<GroupOffset> newOffsets) {
+        return new GroupReply(code, message, coordinator, memberId, groups, members, newOffsets);
+    }
+
+    /** Returns the group of a successful Join, Sync or Describe. */
+    public Summary group() {
+        return groups.get(0);
+    }
+
+    /** Returns the result of a successful Sync, which is empty if the leader assigned nothing to the member. */
+    public byte[] assignment() {
+        return members.get(0).assignment();
+    }
+}
