@@ -480,21 +480,7 @@ final class Sender {
                 case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
                     RETRY_MAYBE_STORED;
                 case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER, STALE_PRODUCER_EPOCH -> SEQUENCE;
-                case NOT_REPLICA,
-                        DIVERGED,
-                        OFFSET_OUT_OF_RANGE,
-                        OFFSET_NOT_AVAILABLE,
-                        BATCH_TOO_LARGE,
-                        NOT_CONTROLLER,
-                        STALE_CONTROLLER_EPOCH,
-                        TOPIC_EXISTS,
-                        INVALID_REQUEST,
-                        INVALID_FETCH_SESSION,
-                        UNSUPPORTED_VERSION,
-                        WRONG_CLUSTER,
-                        REPLICAS_NOT_READY,
-                        NO_CHANGE,
-                        RECORDS_LOST -> REJECTED;
+                default -> REJECTED;
             };
         }
     }
