@@ -27,7 +27,6 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     private final Lane lane;
     private final Connection connection;
     private final int pendingMax;
-    private final boolean local;
     private @Nullable Role role;
     private int broker = -1;
     private long incarnation = -1;
@@ -39,11 +38,10 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     private boolean flushQueued;
     private boolean closed;
 
-    InboundConnection(Lane lane, Connection connection, int pendingMax, boolean local) {
+    InboundConnection(Lane lane, Connection connection, int pendingMax) {
         this.lane = lane;
         this.connection = connection;
         this.pendingMax = pendingMax;
-        this.local = local;
     }
 
     @Override
@@ -100,6 +98,11 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
 
     int pending() {
         return pending;
+    }
+
+    @Override
+    public boolean hasPendingRequests() {
+        return pending > 0;
     }
 
     boolean isReading() {
@@ -184,7 +187,7 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
 
     @Override
     public void onOpen(Connection opened) {
-        lane.onAccepted(this, local);
+        lane.onAccepted(this);
     }
 
     @Override

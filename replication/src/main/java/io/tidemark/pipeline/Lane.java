@@ -62,8 +62,7 @@ final class Lane implements ReplicaSink {
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
     private final LaneFaults faults = new LaneFaults();
     private final FullLogs fullLogs = new FullLogs(faults);
-    private final LocalAcceptor<InboundConnection> localClients =
-            new LocalAcceptor<>(connection -> accept(connection, true));
+    private final LocalAcceptor<InboundConnection> localClients = new LocalAcceptor<>(this::accept);
     private final AppendStage append;
     private final ProgressStage progress;
     private final CompletionStage completion;
@@ -106,11 +105,7 @@ final class Lane implements ReplicaSink {
     }
 
     private InboundConnection accept(Connection connection) {
-        return accept(connection, false);
-    }
-
-    private InboundConnection accept(Connection connection, boolean local) {
-        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax(), local);
+        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax());
     }
 
     /** Runs one duty cycle (sockets, ring, timers) and returns the work count. */
@@ -388,12 +383,7 @@ final class Lane implements ReplicaSink {
         return fenceCause;
     }
 
-    void onAccepted(InboundConnection connection, boolean local) {
-        // Remote clients must not be able to lock out the host.
-        if (!local && connections.size() >= context.config().limits().connectionsMax()) {
-            connection.connection().close();
-            return;
-        }
+    void onAccepted(InboundConnection connection) {
         connections.put(connection.connection().id(), connection);
     }
 

@@ -10,12 +10,7 @@ package io.tidemark.pipeline;
  * @param pendingMax pending produce requests in the lane
  */
 public record LaneLimits(
-        int ringSize,
-        int ringBatchMax,
-        int pendingPerConnectionMax,
-        int pendingMax,
-        int parkedConsumesMax,
-        int connectionsMax) {
+        int ringSize, int ringBatchMax, int pendingPerConnectionMax, int pendingMax, int parkedConsumesMax) {
     public static final int RING_SIZE = 1024;
 
     public static final int RING_BATCH_MAX = 256;
@@ -26,29 +21,20 @@ public record LaneLimits(
 
     public static final int PARKED_CONSUMES_MAX = 64 * 1024;
 
-    public static final int CONNECTIONS_MAX = Integer.MAX_VALUE;
-
     public LaneLimits {
         if (Integer.bitCount(ringSize) != 1
                 || ringBatchMax <= 0
                 || pendingPerConnectionMax <= 0
                 || pendingMax <= 0
-                || parkedConsumesMax <= 0
-                || connectionsMax <= 0) {
+                || parkedConsumesMax <= 0) {
             throw new IllegalArgumentException("bad lane limits: ringSize=" + ringSize + ", ringBatchMax="
                     + ringBatchMax + ", pendingPerConnectionMax=" + pendingPerConnectionMax + ", pendingMax="
-                    + pendingMax + ", parkedConsumesMax=" + parkedConsumesMax + ", connectionsMax=" + connectionsMax
+                    + pendingMax + ", parkedConsumesMax=" + parkedConsumesMax
                     + "; all must be positive, and ringSize a power of two");
         }
     }
 
     public static LaneLimits defaults() {
-        return new LaneLimits(
-                RING_SIZE,
-                RING_BATCH_MAX,
-                PENDING_PER_CONNECTION_MAX,
-                PENDING_MAX,
-                PARKED_CONSUMES_MAX,
-                CONNECTIONS_MAX);
+        return new LaneLimits(RING_SIZE, RING_BATCH_MAX, PENDING_PER_CONNECTION_MAX, PENDING_MAX, PARKED_CONSUMES_MAX);
     }
 }

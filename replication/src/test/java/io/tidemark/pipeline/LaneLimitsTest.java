@@ -22,7 +22,6 @@ class LaneLimitsTest {
     private static final int PENDING_PER_CONNECTION = 8;
     private static final int PENDING = 20;
     private static final int PARKED = 6;
-    private static final int CONNECTIONS = 8;
 
     @TempDir
     Path directory;
@@ -32,7 +31,7 @@ class LaneLimitsTest {
 
     @BeforeEach
     void start() {
-        LaneLimits limits = new LaneLimits(16, 4, PENDING_PER_CONNECTION, PENDING, PARKED, CONNECTIONS);
+        LaneLimits limits = new LaneLimits(16, 4, PENDING_PER_CONNECTION, PENDING, PARKED);
         cluster = new LaneCluster(directory, 2, new LaneNode.Settings(limits, FetchConfig.defaults(), false));
         pid = cluster.create(0, 2, 1, 2);
         cluster.advanceMs(1000);
@@ -107,19 +106,6 @@ class LaneLimitsTest {
         assertEquals(ErrorCode.BACK_PRESSURE, client.reply(ids.get(PARKED)).code());
     }
 
-    // One connection is the follower's; with the clients' the limit is reached, one more is closed.
-    @Test
-    void shouldCloseAConnectionPastTheLimit() {
-        for (int i = 1; i < CONNECTIONS; i++) {
-            assertEquals(ErrorCode.NONE, connect().helloCode, "connection " + i);
-        }
-        LaneClient past = connect();
-        assertTrue(past.closed);
-        cluster.clients.get(0).connection().close();
-        cluster.run();
-        assertEquals(ErrorCode.NONE, connect().helloCode);
-    }
-
     @Test
     void shouldStopReadingAConnectionThatTakesNothing() {
         LaneClient client = connect();
@@ -138,7 +124,7 @@ class LaneLimitsTest {
     @Test
     void shouldCheckLimits() {
         IllegalArgumentException e =
-                assertThrows(IllegalArgumentException.class, () -> new LaneLimits(1000, 1, 1, 1, 1, 1));
+                assertThrows(IllegalArgumentException.class, () -> new LaneLimits(1000, 1, 1, 1, 1));
         assertTrue(String.valueOf(e.getMessage()).contains("ringSize=1000"));
     }
 }

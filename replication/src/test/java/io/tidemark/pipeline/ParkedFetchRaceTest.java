@@ -117,8 +117,7 @@ class ParkedFetchRaceTest {
                     usual.ringBatchMax(),
                     usual.pendingPerConnectionMax(),
                     usual.pendingMax(),
-                    2 * READERS * FETCHES_MAX,
-                    usual.connectionsMax());
+                    2 * READERS * FETCHES_MAX);
         }
 
         /** A follower's fetch that is not woken stays parked for longer than the test waits. */

@@ -34,7 +34,7 @@ class PendingRepliesTest {
                     ring,
                     cluster.network.open("beside"),
                     new SyncAgent("sync", new LaneProxy(ring)));
-            InboundConnection source = new InboundConnection(lane, client.connection(), 1, false);
+            InboundConnection source = new InboundConnection(lane, client.connection(), 1);
             PendingReplies pending = new PendingReplies();
             List<Waiting> model = new ArrayList<>();
             long end = 0;

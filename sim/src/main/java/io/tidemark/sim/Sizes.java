@@ -30,13 +30,7 @@ record Sizes(int ring, int fetchBytes, int indexBytes) {
     LaneLimits limits() {
         return ring == LaneLimits.RING_SIZE
                 ? LaneLimits.defaults()
-                : new LaneLimits(
-                        ring,
-                        Math.max(1, ring / 4),
-                        2 * ring,
-                        16 * ring,
-                        LaneLimits.PARKED_CONSUMES_MAX,
-                        LaneLimits.CONNECTIONS_MAX);
+                : new LaneLimits(ring, Math.max(1, ring / 4), 2 * ring, 16 * ring, LaneLimits.PARKED_CONSUMES_MAX);
     }
 
     FetchConfig fetch() {
