@@ -32,6 +32,45 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Producer extends AutoCloseable {
     /**
+     * Sends a record, which can carry a partition, a timestamp and headers.
+     *
+     * @param record the record
+     * @return as {@link #send(String, byte[], byte[])}, which also lists the exceptions
+     */
+    default CompletableFuture<RecordPosition> send(ProducerRecord record) {
+        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
+        send(record, (position, failure) -> {
+            if (failure == null) {
+                future.complete(position);
+            } else {
+                future.completeExceptionally(failure);
+            }
+        });
+        return future;
+    }
+
+    /**
+     * Like {@link #send(ProducerRecord)}, with a callback instead of a future. The default method, which serves
+     * producers other than those of a {@link Client}, does not support timestamps.
+     *
+     * @param record the record
+     * @param callback receives the outcome
+     */
+    default void send(ProducerRecord record, SendCallback callback) {
+        if (record.timestamp() != null) {
+            throw new UnsupportedOperationException(
+                    "this producer cannot set timestamps: " + getClass().getName());
+        }
+        final Integer partition = record.partition();
+        final RecordHeaders headers = Objects.requireNonNullElseGet(record.headers(), RecordHeaders::new);
+        if (partition == null) {
+            send(record.topic(), record.key(), record.value(), headers, callback);
+        } else {
+            send(record.topic(), partition, record.key(), record.value(), headers, callback);
+        }
+    }
+
+    /**
      * Sends a record to the partition selected by the murmur2 hash of its key, as Kafka's producer does. Records
      * without a key go round-robin to the partitions that have a leader.
      *

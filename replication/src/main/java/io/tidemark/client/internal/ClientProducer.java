@@ -7,6 +7,7 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.SendCallback;
 import io.tidemark.client.TidemarkException;
@@ -77,6 +78,18 @@ final class ClientProducer implements Producer {
     /** Returns the sender, which only the client thread may use. */
     Sender sender() {
         return sender;
+    }
+
+    @Override
+    public CompletableFuture<RecordPosition> send(ProducerRecord record) {
+        final SendFuture future = new SendFuture();
+        append(record, future);
+        return future;
+    }
+
+    @Override
+    public void send(ProducerRecord record, SendCallback callback) {
+        append(record, callback);
     }
 
     @Override
@@ -195,6 +208,24 @@ final class ClientProducer implements Producer {
         appendRange(topic, partition, value, index, length, callback);
     }
 
+    private void append(ProducerRecord record, OffsetCallback callback) {
+        final RecordHeaders headers = record.headers();
+        final int bytes = checkRecord(record.topic(), length(record.key()), length(record.value()), headers);
+        if (mustDefer(record.topic(), partitionOf(record))) {
+            defer(
+                    new ProducerRecord(
+                            record.topic(),
+                            record.partition(),
+                            record.timestamp(),
+                            copy(record.key()),
+                            copy(record.value()),
+                            headers == null ? null : headers.copy()),
+                    callback);
+        } else {
+            appendNow(record, bytes, callback);
+        }
+    }
+
     private void append(
             String topic,
             long partition,
@@ -202,12 +233,22 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        checkRecord(topic, key == null ? 0 : key.length, value == null ? 0 : value.length, headers);
+        final int bytes = checkRecord(topic, length(key), length(value), headers);
         if (mustDefer(topic, partition)) {
             defer(topic, partition, copy(key), copy(value), headers, callback);
             return;
         }
-        appendNow(topic, partition, key, value, headers, callback);
+        final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
+        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        if (queue != null) {
+            final long timestamp = epochClock.time();
+            final BatchBuilder batch = beginAppend(queue, bytes);
+            try {
+                batch.append(timestamp, key, value, headers);
+            } finally {
+                endAppend(queue, callback);
+            }
+        }
     }
 
     private void append(
@@ -283,25 +324,28 @@ final class ClientProducer implements Producer {
         }
     }
 
-    private void appendNow(
-            String topic,
-            long partition,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        final int bytes = contentBytes(key, value, headers);
+    private void appendNow(ProducerRecord record, int bytes, OffsetCallback callback) {
+        final long partition = partitionOf(record);
+        final byte[] key = record.key();
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        final PartitionQueue queue = route(record.topic(), partition, keyHash, callback);
         if (queue != null) {
-            final long timestamp = epochClock.time();
+            final long timestamp = record.timestamp() != null ? record.timestamp() : epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
             try {
-                batch.append(timestamp, key, value, headers);
+                batch.append(timestamp, key, record.value(), record.headers());
             } finally {
                 endAppend(queue, callback);
             }
         }
+    }
+
+    private static long partitionOf(ProducerRecord record) {
+        return record.partition() == null ? BY_KEY : record.partition();
+    }
+
+    private static int length(byte @Nullable [] bytes) {
+        return bytes == null ? 0 : bytes.length;
     }
 
     /** Returns whether a callback's send must wait for metadata. Other threads wait here for such earlier sends. */
@@ -322,21 +366,20 @@ final class ClientProducer implements Producer {
             byte @Nullable [] value,
             @Nullable RecordHeaders headers,
             OffsetCallback callback) {
-        final int bytes = contentBytes(key, value, headers);
-        Objects.requireNonNull(callback, "callback");
-        final RecordHeaders kept = headers == null ? null : headers.copy();
-        deferred.add(
-                topic,
-                (int) Math.max(0, partition),
-                bytes,
-                callback,
-                () -> appendNow(topic, partition, key, value, kept, callback));
+        final Integer explicit = partition == BY_KEY ? null : (int) partition;
+        defer(new ProducerRecord(topic, explicit, null, key, value, headers == null ? null : headers.copy()), callback);
     }
 
-    private static int contentBytes(byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
-        return (key == null ? 0 : key.length)
-                + (value == null ? 0 : value.length)
-                + (headers == null ? 0 : headers.sizeInBytes());
+    /** The record must share no memory with the caller. */
+    private void defer(ProducerRecord record, OffsetCallback callback) {
+        Objects.requireNonNull(callback, "callback");
+        final int bytes = checkRecord(record.topic(), length(record.key()), length(record.value()), record.headers());
+        deferred.add(
+                record.topic(),
+                (int) Math.max(0, partitionOf(record)),
+                bytes,
+                callback,
+                () -> appendNow(record, bytes, callback));
     }
 
     /** Checks that a record can be accepted, and returns the size of its key, value and headers. */
