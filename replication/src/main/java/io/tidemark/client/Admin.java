@@ -68,8 +68,10 @@ public interface Admin {
 
     /**
      * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),
-     * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), and {@code
-     * unclean.leader.election.enable} (true or false).
+     * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code
+     * unclean.leader.election.enable} (true or false), {@code cleanup.policy} ({@code delete}, {@code compact} or
+     * {@code compact,delete}), {@code delete.retention.ms}, {@code min.cleanable.dirty.ratio}, {@code
+     * min.compaction.lag.ms}, {@code max.compaction.lag.ms}, {@code segment.bytes} and {@code segment.ms}.
      *
      * @param topic the topic name
      * @param changes new values by key; an empty value restores the broker default, and other keys are unchanged

@@ -165,8 +165,8 @@ public final class NewTopic {
         }
 
         /**
-         * Overrides a broker default: {@code retention.ms} or {@code retention.bytes} (an integer, -1 for no limit), or
-         * {@code unclean.leader.election.enable} (true or false).
+         * Overrides a broker default, such as {@code retention.ms} or {@code cleanup.policy}. {@link Admin#alterTopic}
+         * lists the keys.
          */
         public Builder setting(String setting, String value) {
             settings.put(setting, value);

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts wire commands to controller requests, and their results to wire replies. */
@@ -54,16 +55,13 @@ final class AdminCommands {
     }
 
     private static ControllerRequest createTopic(AdminCommand command, int minIsrDefault) {
-        checkKeys(
-                command,
+        Stream<String> layout = Stream.of(
                 AdminSettings.PARTITIONS,
                 AdminSettings.REPLICATION_FACTOR,
                 AdminSettings.MIN_ISR,
                 AdminSettings.DURABILITY,
-                AdminSettings.PLACEMENT,
-                TopicConfig.RETENTION_MS,
-                TopicConfig.RETENTION_BYTES,
-                TopicConfig.UNCLEAN_ELECTION);
+                AdminSettings.PLACEMENT);
+        checkKeys(command, Stream.concat(layout, TopicConfig.NAMES.stream()).toArray(String[]::new));
         int minIsr = number(command, AdminSettings.MIN_ISR);
         return new CreateTopic(
                 command.topic(),

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param host the advertised host
  * @param rack empty if unknown
  * @param storageId identifies the data directory
+ * @param schemaVersion the wire schema version of the broker's release
  */
 public record BrokerRegistration(
         int broker,
@@ -24,7 +25,8 @@ public record BrokerRegistration(
         int lanes,
         String rack,
         String storageId,
-        Status status) {
+        Status status,
+        int schemaVersion) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -60,7 +62,17 @@ public record BrokerRegistration(
 
     public BrokerRegistration leaving() {
         return new BrokerRegistration(
-                broker, incarnation, intactSince, storedSince, host, port, lanes, rack, storageId, Status.LEAVING);
+                broker,
+                incarnation,
+                intactSince,
+                storedSince,
+                host,
+                port,
+                lanes,
+                rack,
+                storageId,
+                Status.LEAVING,
+                schemaVersion);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

@@ -125,7 +125,7 @@ public final class ControllerCore {
         } else if (request instanceof DeleteTopic delete) {
             topics.delete(requestId, delete);
         } else if (request instanceof AlterTopic alter) {
-            topics.alter(requestId, alter);
+            topics.alter(requestId, alter, dead.without(brokers));
         } else if (request instanceof PartitionChanges changes) {
             for (PartitionId id : partitionRequests.open(requestId, changes, topics)) {
                 Slot slot = partitions.get(id);

@@ -93,6 +93,17 @@ public final class TopicCreation {
                 .configured(request.config());
     }
 
+    /** Rejects settings that a running broker would ignore. */
+    static Optional<String> versionRejection(String topic, TopicConfig config, List<BrokerRegistration> running) {
+        List<Integer> outdated = ids(running.stream()
+                .filter(broker -> broker.schemaVersion() < config.sinceVersion())
+                .toList());
+        return outdated.isEmpty()
+                ? Optional.empty()
+                : Optional.of("some brokers are too old for these settings: topic=" + topic + ", config="
+                        + config.toMap() + ", brokers=" + outdated + "; upgrade them first");
+    }
+
     static String existsMessage(String name) {
         return "topic exists: topic=" + name + "; choose another name, or use the existing topic";
     }

@@ -72,7 +72,8 @@ final class TopicRequestHandler {
             return;
         }
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> rejection = TopicCreation.rejection(request, running);
+        Optional<String> rejection = TopicCreation.rejection(request, running)
+                .or(() -> TopicCreation.versionRejection(request.name(), request.config(), running));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
             return;
@@ -143,7 +144,7 @@ final class TopicRequestHandler {
         }
     }
 
-    void alter(long requestId, AlterTopic request) {
+    void alter(long requestId, AlterTopic request, Map<Integer, BrokerRegistration> brokers) {
         TopicState before = topics.get(request.topic());
         if (changing.contains(request.topic())) {
             out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.topic())));
@@ -160,7 +161,11 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
         }
-        if (topic.equals(before)) {
+        Optional<String> rejection = TopicCreation.versionRejection(
+                topic.name(), TopicConfig.DEFAULT.with(request.changes()), running(brokers));
+        if (rejection.isPresent()) {
+            out.reply(requestId, new AdminResult.Rejected(rejection.get()));
+        } else if (topic.equals(before)) {
             out.reply(requestId, new AdminResult.NoChange(TopicAlteration.sameMessage(before)));
         } else {
             begin(requestId, topic, before.partitions(), List.of(), Map.of());

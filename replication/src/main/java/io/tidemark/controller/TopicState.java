@@ -45,7 +45,9 @@ public record TopicState(
         return new TopicState(name, topicId, partitions, replicationFactor, minIsr, durability, revision, newConfig);
     }
 
+    /** A controller of an older release publishes a revision without the settings that it does not know. */
     public boolean isNewerThan(TopicState other) {
-        return revision > other.revision;
+        return revision > other.revision
+                || (revision == other.revision && config.sinceVersion() > other.config.sinceVersion());
     }
 }

@@ -105,6 +105,10 @@ final class JsonFields {
         throw badField(name, expected, value);
     }
 
+    JsonFields objectField(String name) {
+        return inner(name, required(name), "expected an object");
+    }
+
     int intField(String name) {
         long number = longField(name);
         if (number < Integer.MIN_VALUE || number > Integer.MAX_VALUE) {

@@ -15,7 +15,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ public final class MetadataJson {
             json.writeStringField("rack", registration.rack());
             json.writeStringField("storageId", registration.storageId());
             json.writeStringField("status", registration.status().name());
+            json.writeNumberField("schemaVersion", registration.schemaVersion());
         });
     }
 
@@ -58,7 +61,8 @@ public final class MetadataJson {
                 fields.has("lanes") ? fields.intField("lanes") : 1,
                 fields.text("rack"),
                 fields.text("storageId"),
-                fields.constant("status", BrokerRegistration.Status.class)));
+                fields.constant("status", BrokerRegistration.Status.class),
+                fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0));
     }
 
     public static byte[] encode(TopicState topic) {
@@ -71,10 +75,19 @@ public final class MetadataJson {
             json.writeStringField("durability", topic.durability().name());
             json.writeNumberField("revision", topic.revision());
             TopicConfig config = topic.config();
+            // Brokers of version 0 read only these three. The effective limits keep them from deleting the segments
+            // of a compacted topic.
             writeLong(json, TopicConfig.RETENTION_MS, config.retentionMs());
             writeLong(json, TopicConfig.RETENTION_BYTES, config.retentionBytes());
             if (config.isUncleanElectionAllowed()) {
                 json.writeBooleanField(TopicConfig.UNCLEAN_ELECTION, true);
+            }
+            if (config.sinceVersion() > 0) {
+                json.writeObjectFieldStart("config");
+                for (Map.Entry<String, String> setting : config.toMap().entrySet()) {
+                    json.writeStringField(setting.getKey(), setting.getValue());
+                }
+                json.writeEndObject();
             }
         });
     }
@@ -89,11 +102,23 @@ public final class MetadataJson {
                 fields.intField("minIsr"),
                 fields.constant("durability", Durability.class),
                 fields.intField("revision"),
-                new TopicConfig(
-                        fields.optionalLong(TopicConfig.RETENTION_MS),
-                        fields.optionalLong(TopicConfig.RETENTION_BYTES),
-                        fields.has(TopicConfig.UNCLEAN_ELECTION)
-                                && fields.booleanField(TopicConfig.UNCLEAN_ELECTION))));
+                decodeConfig(fields)));
+    }
+
+    private static TopicConfig decodeConfig(JsonFields topic) {
+        Map<String, String> overrides = new TreeMap<>();
+        if (topic.has("config")) {
+            JsonFields config = topic.objectField("config");
+            TopicConfig.NAMES.stream().filter(config::has).forEach(name -> overrides.put(name, config.text(name)));
+        } else {
+            for (String name : List.of(TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES)) {
+                topic.optionalLong(name).ifPresent(value -> overrides.put(name, Long.toString(value)));
+            }
+            if (topic.has(TopicConfig.UNCLEAN_ELECTION) && topic.booleanField(TopicConfig.UNCLEAN_ELECTION)) {
+                overrides.put(TopicConfig.UNCLEAN_ELECTION, "true");
+            }
+        }
+        return new TopicConfig(overrides);
     }
 
     /**

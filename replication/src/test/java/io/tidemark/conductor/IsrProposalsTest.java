@@ -23,6 +23,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.IsrOutcome;
+import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -213,7 +214,7 @@ class IsrProposalsTest implements IsrProposals.Events {
     void shouldRejectGrowthWhenTheJoinerIsLeaving() {
         PartitionState from = given(ONE, TWO);
         BrokerRegistration leaving = new BrokerRegistration(
-                3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "storage-3", BrokerRegistration.Status.LEAVING);
+                3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "storage-3", BrokerRegistration.Status.LEAVING, Schema.VERSION);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));

@@ -9,6 +9,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -88,7 +89,8 @@ class ClusterImageTest {
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(1, 5, 4, -1));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> new BrokerRegistration(1, 1, 1, 1, "h", 0, 1, "", "s", BrokerRegistration.Status.RUNNING));
+                () -> new BrokerRegistration(
+                        1, 1, 1, 1, "h", 0, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new TopicState("t", new UUID(1, 2), 0, 1, 1, Durability.REPLICATED));

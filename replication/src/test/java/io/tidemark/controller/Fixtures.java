@@ -4,6 +4,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.Schema;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,12 +28,23 @@ final class Fixtures {
                 1,
                 "",
                 "storage-" + id,
-                BrokerRegistration.Status.RUNNING);
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
         return new BrokerRegistration(
-                id, 1, 1, 1, "host" + id, 9_000 + id, 1, rack, "storage-" + id, BrokerRegistration.Status.RUNNING);
+                id,
+                1,
+                1,
+                1,
+                "host" + id,
+                9_000 + id,
+                1,
+                rack,
+                "storage-" + id,
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -46,7 +58,8 @@ final class Fixtures {
                 1,
                 broker.rack(),
                 broker.storageId(),
-                BrokerRegistration.Status.LEAVING);
+                BrokerRegistration.Status.LEAVING,
+                Schema.VERSION);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

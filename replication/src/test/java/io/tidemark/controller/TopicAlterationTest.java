@@ -10,7 +10,6 @@ import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -99,8 +98,7 @@ class TopicAlterationTest {
     void shouldStoreRetentionWithoutTouchingPartitions() {
         ControllerCore core = started(TOPIC);
         core.admin(1, set("retention.ms", "60000"));
-        TopicState wanted = TOPIC.with(
-                2, Durability.REPLICATED, new TopicConfig(OptionalLong.of(60_000), OptionalLong.empty(), false));
+        TopicState wanted = TOPIC.with(2, Durability.REPLICATED, new TopicConfig(Map.of("retention.ms", "60000")));
         assertEquals(wanted, out.creations.get(0).topic());
         assertEquals(List.of(), out.creations.get(0).states());
 
@@ -178,7 +176,39 @@ class TopicAlterationTest {
         assertTrue(out.reply(10) instanceof AdminResult.Busy, out.reply(10).toString());
     }
 
-    private void assertRejected(ControllerCore core, long requestId, AlterTopic request, String part) {
+    @Test
+    void shouldRejectInvalidCompactionSettings() {
+        ControllerCore core = started(TOPIC);
+        assertRejected(core, 1, set("cleanup.policy", "compact,"), "cleanup.policy=compact,; choose");
+        assertRejected(core, 2, set("segment.bytes", "-1"), "segment.bytes=-1; choose 1024 to");
+        assertRejected(core, 3, set("segment.ms", "0"), "segment.ms=0; choose 1 to");
+        assertRejected(core, 4, set("min.cleanable.dirty.ratio", "NaN"), "ratio=NaN; choose a number from 0 to 1");
+        assertRejected(core, 5, set("delete.retention.ms", "-1"), "delete.retention.ms=-1; choose 0 to");
+        core.admin(6, set("cleanup.policy", "delete, compact"));
+        assertEquals(
+                Map.of("cleanup.policy", "compact,delete"),
+                out.creations.get(0).topic().config().toMap());
+    }
+
+    @Test
+    void shouldRejectSettingsThatARunningBrokerDoesNotKnow() {
+        ControllerCore core = started(TOPIC);
+        BrokerRegistration old =
+                new BrokerRegistration(4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 0);
+        core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
+        AlterTopic compact = set("cleanup.policy", "compact");
+        TopicConfig config = new TopicConfig(compact.changes());
+        assertRejected(core, 1, compact, "brokers=[4]; upgrade them first");
+        assertRejected(
+                core,
+                2,
+                new CreateTopic("u", 1, 1, 1, Durability.REPLICATED, Placement.SPREAD, List.of(), config),
+                "brokers=[4]; upgrade them first");
+        core.admin(3, set("retention.ms", "5"));
+        assertEquals(1, out.creations.size());
+    }
+
+    private void assertRejected(ControllerCore core, long requestId, ControllerRequest request, String part) {
         core.admin(requestId, request);
         String message = ((AdminResult.Rejected) out.reply(requestId)).message();
         assertTrue(message.contains(part), message);

@@ -11,6 +11,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,15 +53,27 @@ class MetadataJsonTest {
         assertEquals(
                 "{\"broker\":3,\"incarnation\":12,\"intactSince\":5,\"storedSince\":4,"
                         + "\"host\":\"h\",\"port\":9092,\"lanes\":1,\"rack\":\"r\","
-                        + "\"storageId\":\"s\",\"status\":\"LEAVING\"}",
+                        + "\"storageId\":\"s\",\"status\":\"LEAVING\",\"schemaVersion\":1}",
                 text(MetadataJson.encode(new BrokerRegistration(
-                        3, 12, 5, 4, "h", 9092, 1, "r", "s", BrokerRegistration.Status.LEAVING))));
+                        3, 12, 5, 4, "h", 9092, 1, "r", "s", BrokerRegistration.Status.LEAVING, Schema.VERSION))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
                         + "\"replicationFactor\":2,\"minIsr\":1,\"durability\":\"FSYNCED\",\"revision\":0}",
                 text(MetadataJson.encode(new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.FSYNCED))));
         assertEquals("{\"broker\":3,\"incarnation\":12}", text(MetadataJson.encodeController(new Replica(3, 12))));
         assertEquals("42", text(MetadataJson.encodeNumber(42)));
+    }
+
+    @Test
+    void shouldShowOlderBrokersUnlimitedRetentionForACompactedTopic() {
+        TopicConfig config = new TopicConfig(Map.of("cleanup.policy", "compact", "retention.ms", "5"));
+        TopicState topic = new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config);
+        String json = text(MetadataJson.encode(topic));
+        assertTrue(
+                json.endsWith("\"retention.ms\":-1,\"retention.bytes\":-1,"
+                        + "\"config\":{\"cleanup.policy\":\"compact\",\"retention.ms\":\"5\"}}"),
+                json);
+        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
     }
 
     // These fields are written only when they differ from their defaults.
@@ -136,7 +149,8 @@ class MetadataJsonTest {
                 1,
                 valid,
                 valid,
-                BrokerRegistration.Status.RUNNING);
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);
 

@@ -4,6 +4,7 @@ import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.pipeline.PartitionRole;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -219,7 +220,8 @@ final class ModelWorld {
                         1,
                         "",
                         "",
-                        BrokerRegistration.Status.RUNNING));
+                        BrokerRegistration.Status.RUNNING,
+                        Schema.VERSION));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 

@@ -8,6 +8,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,7 +65,8 @@ final class LaneCluster implements AutoCloseable {
                         1,
                         "",
                         "storage-" + node.id,
-                        BrokerRegistration.Status.RUNNING));
+                        BrokerRegistration.Status.RUNNING,
+                        Schema.VERSION));
             }
         }
         for (LaneNode node : nodes) {

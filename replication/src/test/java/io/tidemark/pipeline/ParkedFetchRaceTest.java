@@ -19,6 +19,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -149,7 +150,17 @@ class ParkedFetchRaceTest {
 
         private BrokerRegistration registration() {
             return new BrokerRegistration(
-                    self.broker(), 1, 0, 0, "127.0.0.1", port(), 1, "", "", BrokerRegistration.Status.RUNNING);
+                    self.broker(),
+                    1,
+                    0,
+                    0,
+                    "127.0.0.1",
+                    port(),
+                    1,
+                    "",
+                    "",
+                    BrokerRegistration.Status.RUNNING,
+                    Schema.VERSION);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

@@ -6,6 +6,7 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ReplicaPlacement;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -74,6 +75,7 @@ final class ReassignmentPlan {
                 1,
                 broker.rack(),
                 "",
-                broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING);
+                broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
     }
 }

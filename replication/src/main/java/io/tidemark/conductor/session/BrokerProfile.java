@@ -1,6 +1,7 @@
 package io.tidemark.conductor.session;
 
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -34,6 +35,7 @@ public record BrokerProfile(
                 lanes,
                 rack,
                 storageId,
-                BrokerRegistration.Status.RUNNING);
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
     }
 }

@@ -13,6 +13,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,8 @@ public final class Records {
                 1,
                 "",
                 "storage-" + id,
-                BrokerRegistration.Status.RUNNING);
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION);
     }
 
     /** Stores a topic and the record of its one partition. */

@@ -16,6 +16,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.Schema;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -150,7 +151,17 @@ class ControllerDriverTest {
                 MetadataKeys.brokerId(1),
                 new String(
                         MetadataJson.encode(new BrokerRegistration(
-                                1, 9, 1, 1, "10.0.0.1", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING)),
+                                1,
+                                9,
+                                1,
+                                1,
+                                "10.0.0.1",
+                                7001,
+                                1,
+                                "",
+                                "storage-1",
+                                BrokerRegistration.Status.RUNNING,
+                                Schema.VERSION)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 

@@ -36,8 +36,7 @@ final class TopicAlterCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "SETTING=VALUE",
-            description = "min.isr (1 to the replication factor), retention.ms, retention.bytes (-1 for no limit) "
-                    + "or unclean.leader.election.enable (true or false). May be repeated.")
+            description = "min.isr (1 to the replication factor), durability, " + TopicCreateCommand.SETTINGS)
     private Map<String, String> config = new TreeMap<>();
 
     @Option(

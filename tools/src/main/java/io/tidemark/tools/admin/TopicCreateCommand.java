@@ -18,6 +18,11 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic create}. */
 @Command(name = "create", description = "Creates a topic.")
 final class TopicCreateCommand implements Callable<Integer> {
+    static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact "
+            + "or compact,delete), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
+            + "max.compaction.lag.ms, segment.bytes, segment.ms or unclean.leader.election.enable (true or false). "
+            + "May be repeated.";
+
     private final Terminal terminal;
 
     @Mixin
@@ -69,8 +74,7 @@ final class TopicCreateCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "SETTING=VALUE",
-            description = "Override a broker default for this topic: retention.ms, retention.bytes (-1 for no "
-                    + "limit), unclean.leader.election.enable (true or false). May be repeated.")
+            description = "Override a broker default for this topic: " + SETTINGS)
     private Map<String, String> config = new TreeMap<>();
 
     @Option(names = "--if-not-exists", description = "Do nothing if the topic already exists.")

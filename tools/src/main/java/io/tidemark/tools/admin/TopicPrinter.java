@@ -16,7 +16,7 @@ final class TopicPrinter {
     private static final String ROW = "%9s  %6s  %6s  %-12s %-12s %-12s %6s%n";
 
     /** Values that are written to JSON unquoted. */
-    private static final Pattern VALUE = Pattern.compile("-?(0|[1-9][0-9]*)|true|false");
+    private static final Pattern VALUE = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?|true|false");
 
     private TopicPrinter() {}
 

@@ -20,6 +20,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.wire.Schema;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -114,7 +115,8 @@ class ClusterWatchTest {
                 1,
                 "",
                 "storage-" + broker,
-                BrokerRegistration.Status.RUNNING));
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION));
     }
 
     private void put(Key key, byte[] value) {
