@@ -53,6 +53,7 @@
     <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED</tidemark.jvm>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -Xmn256m</test.jvm>
+    <test.forks>1</test.forks>
     <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:ParameterName:ERROR</errorprone.args>
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
@@ -491,6 +492,25 @@
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <excludedGroups>c2</excludedGroups>
+              <forkCount>${test.forks}</forkCount>
+            </configuration>
+          </execution>
+          <execution>
+            <id>c2</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>c2</groups>
+              <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC</argLine>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -11,6 +11,9 @@
   <artifactId>tidemark-log-storage</artifactId>
   <name>Tidemark log-storage</name>
   <description>A segmented, memory-mapped commit log on one disk, in the batch format of Kafka</description>
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.agrona</groupId>
@@ -62,28 +65,6 @@
   </profiles>
   <build>
     <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludedGroups>c2</excludedGroups>
-              <forkCount>2</forkCount>
-            </configuration>
-          </execution>
-          <execution>
-            <id>c2</id>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>c2</groups>
-              <argLine>@{argLine} ${tidemark.jvm}</argLine>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -11,6 +11,9 @@
   <artifactId>tidemark-replication</artifactId>
   <name>Tidemark replication</name>
   <description>Brokers, replication, the control plane and the clients</description>
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -107,28 +110,6 @@
   </profiles>
   <build>
     <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludedGroups>c2</excludedGroups>
-              <forkCount>2</forkCount>
-            </configuration>
-          </execution>
-          <execution>
-            <id>c2</id>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>c2</groups>
-              <argLine>@{argLine} ${tidemark.jvm}</argLine>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>

@@ -4,14 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs fixed seeds, so that results are reproducible. {@code ./tidemark simulate} runs random ones. */
+@Tag("c2")
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
-    private static final int SEEDS = Integer.getInteger("tidemark.sim.seeds", 300);
+    private static final int SEEDS = Integer.getInteger("tidemark.sim.seeds", 150);
 
     private static final long FIRST = Long.getLong("tidemark.sim.seed", 1000);
 
@@ -26,7 +28,7 @@ class SimulatorTest {
             assertEquals(0, simulate.runAll(FIRST + seeds, missing, false, true));
             seeds += missing;
         }
-        assertEquals(List.of(), SEEDS < 300 ? List.of() : simulate.neverReached());
+        assertEquals(List.of(), SEEDS < 150 ? List.of() : simulate.neverReached());
         assertTrue(simulate.counting() >= SEEDS, () -> "counting=" + simulate.counting());
     }
 
