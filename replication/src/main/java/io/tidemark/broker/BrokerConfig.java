@@ -238,6 +238,16 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.DELETE_TOPIC_ENABLE.get(values.byName);
     }
 
+    /** Returns how long a consumer group without members or commits keeps its offsets. */
+    public Duration offsetsRetention() {
+        return BrokerSetting.OFFSETS_RETENTION.get(values.byName);
+    }
+
+    /** Returns the limit on the estimated heap use of consumer groups and their offsets. */
+    public long groupMemoryBytes() {
+        return BrokerSetting.GROUP_MEMORY_BYTES.get(values.byName);
+    }
+
     /** Returns the size of a log segment. */
     public int segmentBytes() {
         return BrokerSetting.SEGMENT_BYTES.get(values.byName);
@@ -525,6 +535,22 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder deleteTopicEnable(boolean value) {
             return set(BrokerSetting.DELETE_TOPIC_ENABLE, value);
+        }
+
+        /**
+         * Sets how long a consumer group without members or commits keeps its offsets. 1 min or more; by default until
+         * the group is deleted. Key: {@code offsets.retention.ms}.
+         */
+        public Builder offsetsRetention(Duration value) {
+            return set(BrokerSetting.OFFSETS_RETENTION, value);
+        }
+
+        /**
+         * Limits the estimated heap use of consumer groups and their offsets. 1 MiB or more; default 64 MiB. Key:
+         * {@code group.memory.bytes}.
+         */
+        public Builder groupMemoryBytes(long value) {
+            return set(BrokerSetting.GROUP_MEMORY_BYTES, value);
         }
 
         /** Sets the size of a log segment. 4 KiB to 2147418112 bytes; default 1 GiB. Key: {@code segment.bytes}. */

@@ -5,6 +5,7 @@ import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.GroupsTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -158,6 +159,9 @@ final class BrokerMonitor implements ConductorObserver {
 
     @Override
     public synchronized void leading(PartitionId id, String topic, int leaderEpoch) {
+        if (GroupsTopic.hasId(id.topicId())) {
+            return;
+        }
         PartitionLeadership gained = new PartitionLeadership(topic, id.topicId(), id.partition(), leaderEpoch);
         if (registration.isRunning() && !isStopping && !hasEnded() && !gained.equals(leaderships.get(id))) {
             notLeading(id);

@@ -7,6 +7,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.wire.PartitionLanes;
@@ -80,6 +81,10 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
     static final BrokerSetting<Boolean> DELETE_TOPIC_ENABLE =
             of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
+    static final BrokerSetting<Duration> OFFSETS_RETENTION =
+            timeLimit("offsetsRetention", "offsets.retention.ms", LogConfig.FOREVER, ofMinutes(1));
+    static final BrokerSetting<Long> GROUP_MEMORY_BYTES =
+            longInteger("groupMemoryBytes", "group.memory.bytes", GroupSettings.DEFAULT.memoryBytes(), MIB);
     static final BrokerSetting<Integer> SEGMENT_BYTES =
             integer("segmentBytes", "segment.bytes", GIB, 4 * KIB, LogConfig.SEGMENT_BYTES_MAX);
     static final BrokerSetting<Integer> INDEX_INTERVAL_BYTES =

@@ -186,6 +186,16 @@ public interface Admin {
     /** Returns all topics in one broker's current metadata, sorted by name. */
     List<TopicDescription> describeTopics();
 
+    /**
+     * Describes the topics that {@link #listTopics()} and {@link #describeTopics()} leave out. Their replicas must be
+     * reassigned too before a broker is removed.
+     *
+     * @return the topic that stores consumer groups, or nothing if groups were never used
+     */
+    default List<TopicDescription> describeInternalTopics() {
+        return List.of();
+    }
+
     /** Returns the live brokers and the controller, from one broker's current metadata. */
     ClusterDescription describeCluster();
 

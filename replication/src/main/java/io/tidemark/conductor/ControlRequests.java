@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
+import io.tidemark.controller.CreateGroupsTopic;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicState;
@@ -16,12 +17,15 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyEncoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
@@ -114,6 +118,10 @@ final class ControlRequests {
                 describe(
                         connectionId,
                         reader.describeBrokerRequest(buffer, 0, message.length).correlationId());
+            case GroupRequestDecoder.TEMPLATE_ID ->
+                createGroupsTopic(
+                        connectionId,
+                        reader.groupRequest(buffer, 0, message.length).correlationId());
             case WitnessRequestDecoder.TEMPLATE_ID ->
                 confirmFailure(connectionId, reader.witnessRequest(buffer, 0, message.length));
             default -> throw new WireFormatException("not a request for the conductor: templateId=" + templateId);
@@ -148,6 +156,23 @@ final class ControlRequests {
     private void reply(long connectionId, long correlationId, AdminReply reply) {
         reply.encode(writer, correlationId);
         host.reply(connectionId, writer.copy());
+    }
+
+    /** Handles a cluster's first group request, which the client then repeats. */
+    private void createGroupsTopic(long connectionId, long correlationId) {
+        Consumer<@Nullable AdminResult> done = result -> {
+            String outcome = result instanceof AdminResult.Done
+                    ? "the groups topic was just created"
+                    : AdminCommands.toReply(result, brokerId).message();
+            GroupCodec.encode(
+                    writer,
+                    correlationId,
+                    GroupReply.of(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet: " + outcome));
+            host.reply(connectionId, writer.copy());
+        };
+        if (!host.admin(new CreateGroupsTopic(minIsrDefault), 0, done)) {
+            done.accept(null);
+        }
     }
 
     private void initProducerId(long connectionId, InitProducerIdRequestDecoder request) {

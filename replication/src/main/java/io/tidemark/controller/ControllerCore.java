@@ -118,7 +118,12 @@ public final class ControllerCore {
         if (resigned) {
             return;
         }
-        if (request instanceof CreateTopic create) {
+        Optional<String> rejection = GroupsTopicPolicy.rejection(request, topics);
+        if (rejection.isPresent()) {
+            out.reply(requestId, new AdminResult.Rejected(rejection.get()));
+        } else if (request instanceof CreateGroupsTopic create) {
+            topics.createGroupsTopic(requestId, create, dead.without(brokers));
+        } else if (request instanceof CreateTopic create) {
             topics.create(requestId, create, dead.without(brokers));
         } else if (request instanceof AddPartitions add) {
             topics.addPartitions(requestId, add, dead.without(brokers));
@@ -297,6 +302,7 @@ public final class ControllerCore {
                 .or(() -> LeaderSelector.afterLeaderLeaves(known, brokers, dead))
                 .or(() -> withoutCleanCandidate(slot.id, known))
                 .or(() -> afterRequest(slot.id, known))
+                .or(() -> withMoreReplicas(slot.id, known))
                 .orElse(null);
         if (next != null) {
             write(slot, next);
@@ -365,6 +371,13 @@ public final class ControllerCore {
         Map<Integer, BrokerRegistration> liveBrokers = dead.without(brokers);
         return Optional.ofNullable(partitionRequests.decide(id, known, liveBrokers, unclean.find(id)))
                 .or(() -> PartitionReassignment.completed(known, liveBrokers));
+    }
+
+    private Optional<PartitionState> withMoreReplicas(PartitionId id, PartitionState known) {
+        TopicState topic = topics.find(id.topicId());
+        return topic != null && topic.isInternal()
+                ? GroupsTopicPolicy.grown(id, known, dead.without(brokers))
+                : Optional.empty();
     }
 
     private void write(Slot slot, PartitionState next) {

@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.wire.GroupsTopic;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -82,6 +83,24 @@ final class TopicRequestHandler {
         List<List<Integer>> assignment =
                 request.assignment().isEmpty() ? place(request.placement(), topic, 0, running) : request.assignment();
         begin(requestId, topic, 0, assignment, brokers);
+    }
+
+    void createGroupsTopic(long requestId, CreateGroupsTopic request, Map<Integer, BrokerRegistration> brokers) {
+        List<BrokerRegistration> running = running(brokers);
+        Optional<String> outdated = TopicCreation.versionRejection(GroupsTopic.NAME, GroupsTopicPolicy.CONFIG, running);
+        if (topics.values().stream().anyMatch(TopicState::isInternal)
+                || inFlight.values().stream().anyMatch(change -> change.topic().isInternal())) {
+            out.reply(requestId, new AdminResult.Exists("the groups topic exists or is being created"));
+        } else if (outdated.isPresent()) {
+            out.reply(requestId, new AdminResult.Rejected(outdated.get()));
+        } else if (running.isEmpty()) {
+            out.reply(requestId, new AdminResult.Busy("no broker is running"));
+        } else {
+            TopicState topic = GroupsTopicPolicy.topic(
+                    name -> topics.containsKey(name) || changing.contains(name), random.nextLong(), request.minIsr());
+            int replicas = Math.min(GroupsTopicPolicy.REPLICAS, running.size());
+            begin(requestId, topic, 0, ReplicaPlacement.spread(running, topic.partitions(), replicas, random), brokers);
+        }
     }
 
     void addPartitions(long requestId, AddPartitions request, Map<Integer, BrokerRegistration> brokers) {

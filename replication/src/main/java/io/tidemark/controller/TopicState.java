@@ -1,6 +1,7 @@
 package io.tidemark.controller;
 
 import io.tidemark.partition.Durability;
+import io.tidemark.wire.GroupsTopic;
 import java.util.UUID;
 
 /**
@@ -49,5 +50,10 @@ public record TopicState(
     public boolean isNewerThan(TopicState other) {
         return revision > other.revision
                 || (revision == other.revision && config.sinceVersion() > other.config.sinceVersion());
+    }
+
+    /** Returns whether this is the topic that stores consumer groups. */
+    public boolean isInternal() {
+        return topicId.getMostSignificantBits() == GroupsTopic.ID_HIGH;
     }
 }

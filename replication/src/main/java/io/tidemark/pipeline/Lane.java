@@ -20,6 +20,7 @@ import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,7 @@ final class Lane implements ReplicaSink {
     private final FetchService fetches;
     private final ConsumeService consumes;
     private final FollowerFetcher fetcher;
+    private final GroupService groups;
     private final RequestDispatcher dispatcher;
     private final EventPoller.Handler<ReplicationEvent> onAppend = this::pollAppend;
     private final EventPoller.Handler<ReplicationEvent> onProgress = handler(Stage.PROGRESS);
@@ -91,7 +93,8 @@ final class Lane implements ReplicaSink {
         append = new AppendStage(partitions, served, context.lease(), context.counters(), faults, fullLogs);
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
-        dispatcher = new RequestDispatcher(this, context, partitions, fetches);
+        groups = new GroupService(this, context, faults);
+        dispatcher = new RequestDispatcher(this, context, partitions, fetches, groups);
         nextHourNs = nowNs() + HOUR_NS;
     }
 
@@ -235,6 +238,7 @@ final class Lane implements ReplicaSink {
                 work += progress.onTime(nowNs());
                 work += completion.onTime(progress.advanced(), nowNs());
                 work += fetcher.onTime(nowNs());
+                work += groups.onTime(nowNs());
                 if (nowNs() - nextHourNs >= 0) {
                     nextHourNs += HOUR_NS;
                     partitions.forEach(partition -> partition.handle.producers().onHour());
@@ -251,7 +255,7 @@ final class Lane implements ReplicaSink {
         if (fenceCause != null) {
             return Long.MAX_VALUE;
         }
-        long stagesNs = Math.min(progress.deadlineNs(), completion.deadlineNs());
+        long stagesNs = Math.min(Math.min(progress.deadlineNs(), completion.deadlineNs()), groups.deadlineNs());
         return Math.min(Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), nextHourNs));
     }
 
@@ -275,6 +279,23 @@ final class Lane implements ReplicaSink {
         } catch (Exception e) {
             onFailure(e);
         }
+    }
+
+    /** Appends the broker's own batch as for acks ALL, between events. Returns why that failed, or null. */
+    @Nullable
+    String appendInternal(LanePartition partition, DirectBuffer batch, int length) {
+        ReplicationEvent event = socketRing.nextSlot();
+        event.type = EventType.PRODUCE;
+        event.partition = partition;
+        event.leaderEpoch = partition.leaderEpoch();
+        event.acks = AppendStage.ACKS_ALL;
+        event.buffer = batch;
+        event.index = 0;
+        event.length = length;
+        runSocketEvent();
+        String failure = event.appended ? null : Objects.requireNonNullElse(event.message, event.code.text());
+        event.clear();
+        return failure;
     }
 
     private void stage(Stage stage, ReplicationEvent event) {
@@ -316,6 +337,9 @@ final class Lane implements ReplicaSink {
             dispatcher.onFence();
         }
         progress.onEvent(event, nowNs());
+        if (event.roleChanged && event.partition != null) {
+            groups.onRoleChanged(event.partition);
+        }
     }
 
     /** Fails a request that no stage has replied to. */
@@ -340,7 +364,9 @@ final class Lane implements ReplicaSink {
         for (int round = 0; round < FAULT_ROUNDS_MAX; round++) {
             if (fenceCause == null) {
                 try {
+                    groups.handleQueued();
                     progress.onBatchEnd(nowNs());
+                    groups.sendCommitted();
                     completion.onBatchEnd(progress.advanced(), nowNs());
                     fetcher.onBatchEnd(nowNs());
                 } catch (Throwable e) {
@@ -547,6 +573,7 @@ final class Lane implements ReplicaSink {
         faults.clear();
         guard(() -> completion.failAll(code));
         guard(() -> consumes.failAll(code));
+        guard(groups::close);
         guard(fetches::closeAll);
         guard(fetcher::onFence);
     }

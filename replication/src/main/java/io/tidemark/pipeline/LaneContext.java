@@ -2,8 +2,10 @@ package io.tidemark.pipeline;
 
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.transport.TransportFactory;
 import java.util.function.Supplier;
+import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 
 /**
@@ -21,4 +23,6 @@ public record LaneContext(
         LeaseRule lease,
         LaneCounters counters,
         ConnectionHandoff handoff,
-        ReplicationThrottle throttle) {}
+        ReplicationThrottle throttle,
+        EpochClock wallClock,
+        GroupSettings groups) {}

@@ -48,7 +48,10 @@ final class MetadataReplies {
         }
         if (names.isEmpty()) {
             for (TopicState topic : image.topics()) {
-                names.add(topic.name());
+                // Clients of version 0 would list the internal topic as a user topic.
+                if (!topic.isInternal() || request.actingVersion() > 0) {
+                    names.add(topic.name());
+                }
             }
         }
         MetadataReplyEncoder.TopicsEncoder topics = reply.topicsCount(names.size());

@@ -8,6 +8,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.GroupsTopic;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
@@ -16,6 +17,7 @@ import io.tidemark.wire.sbe.AdminRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
@@ -39,17 +41,24 @@ final class RequestDispatcher {
     private final LaneContext context;
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
+    private final GroupService groups;
 
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private @Nullable Replica self;
     private String clusterId = "";
 
-    RequestDispatcher(Lane lane, LaneContext context, PartitionMap<LanePartition> partitions, FetchService fetches) {
+    RequestDispatcher(
+            Lane lane,
+            LaneContext context,
+            PartitionMap<LanePartition> partitions,
+            FetchService fetches,
+            GroupService groups) {
         this.lane = lane;
         this.context = context;
         this.partitions = partitions;
         this.fetches = fetches;
+        this.groups = groups;
     }
 
     void onRegistered(Replica newSelf, String newClusterId) {
@@ -80,6 +89,7 @@ final class RequestDispatcher {
             case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
             case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
             case MetadataRequestDecoder.TEMPLATE_ID -> onMetadata(source, frame);
+            case GroupRequestDecoder.TEMPLATE_ID -> onGroup(source, frame);
             case AdminRequestDecoder.TEMPLATE_ID,
                     InitProducerIdRequestDecoder.TEMPLATE_ID,
                     DescribeBrokerRequestDecoder.TEMPLATE_ID -> forward(source, frame, template);
@@ -178,6 +188,8 @@ final class RequestDispatcher {
         event.length = frame.payloadLength();
         if (event.acks < AppendStage.ACKS_ALL || event.acks > AppendStage.ACKS_LEADER) {
             event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + event.acks);
+        } else if (request.topicIdHigh() == GroupsTopic.ID_HIGH) {
+            event.fail(ErrorCode.INVALID_REQUEST, "clients cannot write to the internal topic of consumer groups");
         } else if (source.isOverfull() || (event.acks == AppendStage.ACKS_ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
@@ -221,6 +233,12 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
+    }
+
+    private void onGroup(InboundConnection source, Frame frame) {
+        if (!groups.onRequest(source, reader.groupRequest(frame.buffer(), frame.headerIndex(), frame.headerLength()))) {
+            forward(source, frame, GroupRequestDecoder.TEMPLATE_ID);
+        }
     }
 
     private void onMetadata(InboundConnection source, Frame frame) {

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The reply to a {@link GroupRequest}. Parts that the operation does not return are empty.
  *
- * @param coordinator the result of a Find, or with NOT_COORDINATOR the place to ask next
+ * @param coordinator the group's coordinator if known, or with NOT_COORDINATOR the place to ask next
  */
 public record GroupReply(
         ErrorCode code,

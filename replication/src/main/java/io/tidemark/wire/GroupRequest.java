@@ -17,7 +17,7 @@ public sealed interface GroupRequest {
         public static final Membership NONE = new Membership("", "", -1);
     }
 
-    /** A protocol name with its subscription, or a member id with its assignment. Brokers do not parse the bytes. */
+    /** A protocol name with its subscription, or a member id with its assignment. */
     @SuppressWarnings("ArrayRecordComponent")
     record Entry(String name, byte[] content) {}
 
@@ -48,7 +48,7 @@ public sealed interface GroupRequest {
     /** Removes the member, which either id may name. */
     record Leave(String group, String memberId, String instanceId) implements GroupRequest {}
 
-    /** Stores all the offsets or none. */
+    /** Stores the offsets, atomically if they fit in one batch. */
     record Commit(String group, Membership member, List<GroupOffset> offsets) implements GroupRequest {}
 
     /** Reads all committed offsets. An unknown group has none. */

@@ -13,7 +13,7 @@ import com.tngtech.archunit.lang.ArchRule;
 
 /** Protocol logic must not use threads, files, sockets or clocks. */
 @AnalyzeClasses(
-        packages = {"io.tidemark.partition", "io.tidemark.controller"},
+        packages = {"io.tidemark.partition", "io.tidemark.controller", "io.tidemark.group"},
         importOptions = ImportOption.DoNotIncludeTests.class)
 class PurePackagesTest {
     @ArchTest
@@ -33,7 +33,7 @@ class PurePackagesTest {
     @ArchTest
     static final ArchRule NO_THREADS_OR_CLOCKS = classes()
             .that()
-            .resideInAnyPackage("io.tidemark.partition..", "io.tidemark.controller..")
+            .resideInAnyPackage("io.tidemark.partition..", "io.tidemark.controller..", "io.tidemark.group..")
             .should()
             .onlyDependOnClassesThat(not(belongToAnyOf(Thread.class, System.class, Process.class, Runtime.class)));
 

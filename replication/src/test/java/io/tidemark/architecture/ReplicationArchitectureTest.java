@@ -25,6 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.conductor",
             "io.tidemark.controller",
             "io.tidemark.fetch",
+            "io.tidemark.group",
             "io.tidemark.metadata",
             "io.tidemark.migration",
             "io.tidemark.partition",

@@ -10,11 +10,16 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /** Valid requests of every type for partition 0 of a topic, as input for {@link WireFuzzTest}. */
 final class SampleRequests {
@@ -65,6 +70,10 @@ final class SampleRequests {
                 .partition(0)
                 .leaderEpoch(-1);
         all.add(written(Role.CLIENT));
+        List<GroupRequest.Entry> entries = List.of(new GroupRequest.Entry("range", new byte[8]));
+        all.add(group(new GroupRequest.Commit(
+                "g", Membership.NONE, List.of(new GroupOffset("t", new UUID(high, low), 0, 1, 0, "m")))));
+        all.add(group(new GroupRequest.Join("g", "", "instance", "c", 100, 100, "consumer", entries)));
         all.add(metadata(List.of(topic.name(), "unknown")));
         writer.initProducerIdRequest().correlationId(1).previousProducerId(7).previousEpoch((short) 0);
         all.add(written(Role.CLIENT));
@@ -95,6 +104,11 @@ final class SampleRequests {
 
     Sample describe(long correlationId) {
         writer.describeBrokerRequest().correlationId(correlationId);
+        return written(Role.CLIENT);
+    }
+
+    private Sample group(GroupRequest request) {
+        GroupCodec.encode(writer, 1, request);
         return written(Role.CLIENT);
     }
 

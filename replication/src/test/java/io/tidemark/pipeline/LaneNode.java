@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.LagLimit;
@@ -114,7 +115,9 @@ final class LaneNode {
                 new LeaseRule(this::lease, settings.continuesAcksAll()),
                 counters,
                 new ConnectionHandoff(1),
-                throttle);
+                throttle,
+                () -> 0,
+                GroupSettings.DEFAULT);
     }
 
     private boolean lease(long candidate) {

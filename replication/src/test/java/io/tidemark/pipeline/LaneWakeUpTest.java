@@ -8,6 +8,7 @@ import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
@@ -236,7 +237,9 @@ class LaneWakeUpTest {
                 new LeaseRule(incarnation -> true, false),
                 new LaneCounters(),
                 new ConnectionHandoff(1),
-                new ReplicationThrottle(ReplicationThrottle.UNLIMITED)));
+                new ReplicationThrottle(ReplicationThrottle.UNLIMITED),
+                () -> 0,
+                GroupSettings.DEFAULT));
     }
 
     private static AgentRunner run(LaneAgent lane) {

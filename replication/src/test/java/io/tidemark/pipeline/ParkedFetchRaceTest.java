@@ -8,6 +8,7 @@ import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
@@ -100,7 +101,9 @@ class ParkedFetchRaceTest {
                     new LeaseRule(incarnation -> true, false),
                     new LaneCounters(),
                     new ConnectionHandoff(1),
-                    new ReplicationThrottle(ReplicationThrottle.UNLIMITED)));
+                    new ReplicationThrottle(ReplicationThrottle.UNLIMITED),
+                    () -> 0,
+                    GroupSettings.DEFAULT));
             syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
             lane.sync().wakeUp(() -> LockSupport.unpark(syncRunner.thread()));
             laneRunner = runner(lane, new LaneIdle(lane));

@@ -12,6 +12,7 @@ import io.tidemark.controller.ControllerSettings;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
@@ -119,7 +120,9 @@ public final class BrokerAgents {
                     new LeaseRule(conductor.lease()::isValid, isContinuing),
                     counters,
                     handoff,
-                    throttle)));
+                    throttle,
+                    seams.epochClock(),
+                    new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes()))));
         }
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));

@@ -13,6 +13,7 @@ import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupsTopic;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -231,7 +232,7 @@ final class ClientAdmin implements Admin {
 
     @Override
     public List<String> listTopics() {
-        return ask(Set.of(), 0).topics().stream().map(TopicDescription::name).toList();
+        return describeTopics().stream().map(TopicDescription::name).toList();
     }
 
     private MetadataReplyReader ask(Set<String> topics, int unknownTopicRetries) {
@@ -258,7 +259,18 @@ final class ClientAdmin implements Admin {
 
     @Override
     public List<TopicDescription> describeTopics() {
-        return ask(Set.of(), 0).topics();
+        return topics(false);
+    }
+
+    @Override
+    public List<TopicDescription> describeInternalTopics() {
+        return topics(true);
+    }
+
+    private List<TopicDescription> topics(boolean internal) {
+        return ask(Set.of(), 0).topics().stream()
+                .filter(topic -> GroupsTopic.hasId(topic.topicId()) == internal)
+                .toList();
     }
 
     @Override

@@ -14,6 +14,9 @@ import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +32,7 @@ public final class SteppedClient {
     private final ClientAgent agent;
     private final ClientConfig config;
     private final NanoClock clock;
+    private final Map<Integer, CoordinatorRoute> coordinators = new HashMap<>();
 
     public SteppedClient(
             String bootstrap, ClientConfig config, TransportFactory transports, NanoClock clock, EpochClock epoch) {
@@ -94,6 +98,15 @@ public final class SteppedClient {
 
     public CompletableFuture<AdminReply> electUnclean(String name) {
         return partitions(AdminOperation.ELECT_UNCLEAN, whole(name));
+    }
+
+    public CompletableFuture<GroupReply> group(GroupRequest request) {
+        ClientAgent.Context context = agent.started().join();
+        CoordinatorRoute route =
+                coordinators.computeIfAbsent(request.groupsPartition(), key -> new CoordinatorRoute(context));
+        GroupCall call = new GroupCall(request, route, clock.nanoTime() + context.requestTimeoutNs());
+        agent.execute(() -> context.calls().add(call));
+        return call.result();
     }
 
     private static AdminCommand.Target whole(String name) {

@@ -42,7 +42,7 @@ final class ClusterDescribeCommand implements Callable<Integer> {
     public Integer call() {
         try (Client client = cluster.connect(ClientConfig.builder().requestTimeout(REPLY_TIMEOUT))) {
             Admin admin = client.admin();
-            ClusterReport report = ClusterReport.of(admin.describeCluster(), admin.describeTopics());
+            ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
             ClusterHealth health = ClusterHealth.of(report, counters(admin, report));
             if (json) {
                 ClusterPrinter.json(terminal.out(), report, health);

@@ -1,5 +1,6 @@
 package io.tidemark.tools.admin;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
@@ -65,6 +66,13 @@ record ClusterReport(
 
     /** A partition and the name of its topic. */
     record Place(String topic, PartitionDescription partition) {}
+
+    /** Includes the internal topics, whose replicas need the same attention. */
+    static List<TopicDescription> allTopics(Admin admin) {
+        List<TopicDescription> topics = new ArrayList<>(admin.describeTopics());
+        topics.addAll(admin.describeInternalTopics());
+        return topics;
+    }
 
     static ClusterReport of(ClusterDescription cluster, List<TopicDescription> topics) {
         Map<Concern, List<Place>> troubled = new EnumMap<>(Concern.class);

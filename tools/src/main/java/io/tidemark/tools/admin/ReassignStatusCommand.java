@@ -33,7 +33,7 @@ final class ReassignStatusCommand implements Callable<Integer> {
     public Integer call() {
         try (Client client = cluster.connect()) {
             List<TopicDescription> found = topics.isEmpty()
-                    ? client.admin().describeTopics()
+                    ? ClusterReport.allTopics(client.admin())
                     : topics.stream().map(client.admin()::describeTopic).toList();
             ReassignPrinter.status(terminal.out(), found, json);
         }

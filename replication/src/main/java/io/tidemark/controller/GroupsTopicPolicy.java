@@ -1,0 +1,99 @@
+package io.tidemark.controller;
+
+import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.wire.GroupsTopic;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/** The settings and replicas of the internal topic of consumer groups, and the changes that clients may make to it. */
+final class GroupsTopicPolicy {
+    static final int REPLICAS = 3;
+
+    /** Small segments bound the load time. The retention values protect the log after a downgrade. */
+    static final TopicConfig CONFIG = TopicConfig.DEFAULT.with(Map.of(
+            TopicConfig.CLEANUP_POLICY,
+            "compact",
+            TopicConfig.SEGMENT_BYTES,
+            Integer.toString(16 << 20),
+            TopicConfig.RETENTION_MS,
+            "-1",
+            TopicConfig.RETENTION_BYTES,
+            "-1"));
+
+    private static final List<String> ALTERABLE = List.of(
+            AlterTopic.DURABILITY,
+            AlterTopic.MIN_ISR,
+            TopicConfig.SEGMENT_BYTES,
+            TopicConfig.SEGMENT_MS,
+            TopicConfig.UNCLEAN_ELECTION);
+
+    private GroupsTopicPolicy() {}
+
+    static TopicState topic(Predicate<String> isTaken, long idLow, int minIsr) {
+        String name = GroupsTopic.NAME;
+        for (int suffix = 1; isTaken.test(name); suffix++) {
+            name = GroupsTopic.NAME + "." + suffix;
+        }
+        return new TopicState(
+                        name,
+                        new UUID(GroupsTopic.ID_HIGH, idLow),
+                        GroupsTopic.PARTITIONS,
+                        REPLICAS,
+                        minIsr,
+                        Durability.REPLICATED)
+                .configured(CONFIG);
+    }
+
+    /** Returns why a request is not allowed on the internal topic, or empty if it is allowed or is for another. */
+    static Optional<String> rejection(ControllerRequest request, TopicRequestHandler topics) {
+        TopicState topic = null;
+        String advice = "it cannot be created, enlarged or deleted";
+        if (request instanceof CreateTopic create) {
+            topic = topics.find(create.name());
+        } else if (request instanceof AddPartitions add) {
+            topic = topics.find(add.topic());
+        } else if (request instanceof DeleteTopic delete) {
+            topic = topics.find(delete.topic());
+        } else if (request instanceof AlterTopic alter
+                && !ALTERABLE.containsAll(alter.changes().keySet())) {
+            topic = topics.find(alter.topic());
+            advice = "only " + ALTERABLE + " can be changed";
+        }
+        return topic != null && topic.isInternal()
+                ? Optional.of("the topic is internal and stores consumer groups: topic=" + topic.name() + "; " + advice)
+                : Optional.empty();
+    }
+
+    /** Starts adding a replica to a partition that was created on too few brokers, in another rack if possible. */
+    static Optional<PartitionState> grown(
+            PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        if (state.assignment().size() >= REPLICAS
+                || state.isReassigning()
+                || !LeaderSelector.isAlive(state.leader(), liveBrokers)) {
+            return Optional.empty();
+        }
+        List<String> racks = liveBrokers.values().stream()
+                .filter(broker -> state.isReplica(broker.broker()))
+                .map(BrokerRegistration::rack)
+                .toList();
+        return liveBrokers.values().stream()
+                .filter(broker -> broker.isRunning()
+                        && broker.schemaVersion() >= CONFIG.sinceVersion()
+                        && !state.isReplica(broker.broker()))
+                .min(Comparator.comparing((BrokerRegistration broker) -> racks.contains(broker.rack()))
+                        .thenComparingInt(BrokerRegistration::broker))
+                .map(broker -> {
+                    List<Integer> target = new ArrayList<>(state.assignment());
+                    // The position varies to spread the preferred leaders.
+                    target.add(id.partition() % (target.size() + 1), broker.broker());
+                    return state.withReplicas(state.assignment(), target, state.leader());
+                });
+    }
+}

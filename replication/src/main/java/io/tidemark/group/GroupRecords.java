@@ -1,0 +1,165 @@
+package io.tidemark.group;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupRequest;
+import java.io.ByteArrayOutputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The keys and values in the groups topic, as specified in docs/FORMAT.md. */
+final class GroupRecords {
+    private static final int OFFSET = 1;
+    private static final int GENERATION = 2;
+
+    /** The stored membership of a group. The first member is the leader. */
+    record Generation(int number, String protocolType, String protocol, List<Member> members) {}
+
+    private GroupRecords() {}
+
+    static GroupLog.Entry offset(String group, GroupOffset offset) {
+        return new GroupLog.Entry(
+                offsetKey(group, offset),
+                new Output()
+                        .int64(offset.offset())
+                        .int32(offset.leaderEpoch())
+                        .string(offset.topic())
+                        .string(offset.metadata())
+                        .toArray());
+    }
+
+    static byte[] offsetKey(String group, GroupOffset offset) {
+        return new Output()
+                .int32(OFFSET)
+                .string(group)
+                .int64(offset.topicId().getMostSignificantBits())
+                .int64(offset.topicId().getLeastSignificantBits())
+                .int32(offset.partition())
+                .toArray();
+    }
+
+    static GroupLog.Entry generation(String group, Generation generation) {
+        Output value = new Output()
+                .int32(generation.number)
+                .string(generation.protocolType)
+                .string(generation.protocol)
+                .int32(generation.members.size());
+        for (Member member : generation.members) {
+            GroupRequest.Join join = member.join;
+            value.string(member.id)
+                    .string(join.instanceId())
+                    .string(join.clientId())
+                    .int32(join.sessionTimeoutMs())
+                    .int32(join.rebalanceTimeoutMs())
+                    .int32(join.protocols().size());
+            join.protocols().forEach(protocol -> value.string(protocol.name()).bytes(protocol.content()));
+            value.bytes(member.assignment);
+        }
+        return new GroupLog.Entry(generationKey(group), value.toArray());
+    }
+
+    static byte[] generationKey(String group) {
+        return new Output().int32(GENERATION).string(group).toArray();
+    }
+
+    /**
+     * Applies a record and returns its group, or null if its type is unknown.
+     *
+     * @throws BufferUnderflowException if the record is malformed
+     */
+    static @Nullable Group apply(GroupLog.Entry entry, Function<String, Group> groups) {
+        ByteBuffer key = ByteBuffer.wrap(entry.key());
+        int type = key.getInt();
+        if (type != OFFSET && type != GENERATION) {
+            return null;
+        }
+        Group group = groups.apply(string(key));
+        ByteBuffer value = entry.value() == null ? null : ByteBuffer.wrap(entry.value());
+        if (type == GENERATION) {
+            group.restore(value == null ? Group.NEVER_JOINED : readGeneration(group.id, value));
+            return group;
+        }
+        UUID topicId = new UUID(key.getLong(), key.getLong());
+        int partition = key.getInt();
+        if (value == null) {
+            group.offsets.remove(topicId, partition);
+        } else {
+            long offset = value.getLong();
+            int leaderEpoch = value.getInt();
+            group.offsets.put(new GroupOffset(string(value), topicId, partition, offset, leaderEpoch, string(value)));
+        }
+        return group;
+    }
+
+    private static Generation readGeneration(String group, ByteBuffer in) {
+        Generation generation = new Generation(in.getInt(), string(in), string(in), new ArrayList<>());
+        for (int members = in.getInt(); members > 0; members--) {
+            String id = string(in);
+            List<GroupRequest.Entry> protocols = new ArrayList<>();
+            Member member = new Member(
+                    id,
+                    new GroupRequest.Join(
+                            group,
+                            id,
+                            string(in),
+                            string(in),
+                            in.getInt(),
+                            in.getInt(),
+                            generation.protocolType,
+                            protocols));
+            for (int left = in.getInt(); left > 0; left--) {
+                protocols.add(new GroupRequest.Entry(string(in), bytes(in)));
+            }
+            member.assignment = bytes(in);
+            generation.members.add(member);
+        }
+        return generation;
+    }
+
+    private static String string(ByteBuffer in) {
+        return new String(bytes(in), UTF_8);
+    }
+
+    private static byte[] bytes(ByteBuffer in) {
+        int length = in.getInt();
+        if (length < 0 || length > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        byte[] bytes = new byte[length];
+        in.get(bytes);
+        return bytes;
+    }
+
+    private static final class Output {
+        private final ByteArrayOutputStream out = new ByteArrayOutputStream(64);
+
+        Output int32(int value) {
+            out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(value).array());
+            return this;
+        }
+
+        Output int64(long value) {
+            return int32((int) (value >>> Integer.SIZE)).int32((int) value);
+        }
+
+        Output bytes(byte[] value) {
+            int32(value.length);
+            out.writeBytes(value);
+            return this;
+        }
+
+        Output string(String value) {
+            return bytes(value.getBytes(UTF_8));
+        }
+
+        byte[] toArray() {
+            return out.toByteArray();
+        }
+    }
+}

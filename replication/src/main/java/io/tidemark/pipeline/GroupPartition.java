@@ -1,0 +1,186 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.group.GroupCoordinator;
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.StorageException;
+import io.tidemark.partition.PartitionLeader;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupReply.Location;
+import io.tidemark.wire.GroupRequest;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a coordinator while the lane leads its partition in one epoch. Loads it, and holds its replies until the
+ * records that they reflect are committed. Owned by the lane.
+ */
+final class GroupPartition {
+    private static final long MILLISECOND_NS = 1_000_000L;
+    private static final long COMMIT_TIMEOUT_NS = 5_000 * MILLISECOND_NS;
+    private static final long LOAD_RETRY_NS = 1_000 * MILLISECOND_NS;
+    private static final int HELD_MAX = 4096;
+
+    private record Held(GroupExchange exchange, GroupReply reply, long endOffset, long deadlineNs) {}
+
+    private final Lane lane;
+    private final LaneContext context;
+    private final LanePartition partition;
+    private final PartitionLeader leader;
+    private final GroupPartitionLog log;
+    private final GroupCoordinator coordinator;
+    private final ArrayDeque<GroupExchange> queued = new ArrayDeque<>();
+    private final ArrayDeque<Held> held = new ArrayDeque<>();
+    /** All requests without a reply: queued, waiting in the coordinator, or held. */
+    private final Set<GroupExchange> open = new LinkedHashSet<>();
+    /** The reply to every request until the log is loaded. */
+    private @Nullable GroupReply loading;
+
+    private long loadAtNs;
+
+    GroupPartition(Lane lane, LaneContext context, LanePartition partition, PartitionLeader leader, LaneFaults faults) {
+        this.lane = lane;
+        this.context = context;
+        this.partition = partition;
+        this.leader = leader;
+        log = new GroupPartitionLog(lane, partition, faults, context.wallClock());
+        coordinator = new GroupCoordinator(partition.leaderEpoch(), context.groups(), log);
+        loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");
+        loadAtNs = lane.nowNs();
+    }
+
+    int number() {
+        return partition.id.partition();
+    }
+
+    boolean isLeading() {
+        return leader.equals(partition.leader) && !partition.failed;
+    }
+
+    void enqueue(GroupExchange exchange) {
+        open.add(exchange);
+        queued.add(exchange);
+    }
+
+    void handleQueued() {
+        while (!queued.isEmpty()) {
+            GroupExchange exchange = queued.remove();
+            if (loading != null) {
+                send(exchange, loading);
+            } else if (held.size() >= HELD_MAX && !(exchange.request instanceof GroupRequest.Heartbeat)) {
+                send(exchange, error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "too many requests wait for replication"));
+            } else if (!isLeased(exchange.request)) {
+                send(exchange, leaseLost());
+            } else {
+                coordinator.handle(
+                        exchange.request,
+                        reply -> hold(exchange, reply),
+                        nowMs(),
+                        context.wallClock().time());
+            }
+        }
+    }
+
+    private void hold(GroupExchange exchange, GroupReply reply) {
+        // These reveal nothing stored. Delaying heartbeats would let a slow follower expire sessions.
+        if (exchange.request instanceof GroupRequest.Heartbeat
+                || reply.code().retriable()
+                || reply.code() == ErrorCode.MEMBER_ID_REQUIRED) {
+            send(exchange, reply);
+        } else {
+            held.add(new Held(exchange, reply, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
+        }
+    }
+
+    void sendCommitted() {
+        while (!held.isEmpty() && held.element().endOffset <= partition.highWatermark) {
+            Held next = held.remove();
+            send(next.exchange, isLeased(next.exchange.request) ? next.reply : leaseLost());
+        }
+    }
+
+    /** Without a lease another coordinator may have newer offsets, so at most the current members may continue. */
+    private boolean isLeased(GroupRequest request) {
+        return (request instanceof GroupRequest.Commit || request instanceof GroupRequest.Heartbeat)
+                ? context.lease().allows(AppendStage.ACKS_ALL, leader.state())
+                : hasValidLease();
+    }
+
+    private boolean hasValidLease() {
+        return context.lease().isValid().test(leader.state().leader().incarnation());
+    }
+
+    long deadlineNs() {
+        if (loading != null) {
+            return loadAtNs;
+        }
+        return Math.min(
+                coordinator.deadlineMs() * MILLISECOND_NS, held.isEmpty() ? Long.MAX_VALUE : held.element().deadlineNs);
+    }
+
+    void onTime(long nowNs) {
+        if (loading != null) {
+            load(nowNs);
+        } else if (nowMs() >= coordinator.deadlineMs()) {
+            ClusterImage image = context.image().get();
+            boolean isCurrent = image.controllerBroker() != ClusterImage.NO_CONTROLLER && hasValidLease();
+            coordinator.onTime(
+                    nowMs(),
+                    context.wallClock().time(),
+                    topicId -> !isCurrent || image.topic(topicId).isPresent());
+        }
+        while (!held.isEmpty() && nowNs >= held.element().deadlineNs) {
+            send(
+                    held.remove().exchange,
+                    error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "replication timed out, and the outcome is unknown"));
+        }
+    }
+
+    private void load(long nowNs) {
+        try {
+            if (log.loadSlice(coordinator)) {
+                loading = null;
+                coordinator.start(nowMs());
+            }
+        } catch (StorageException | InvalidBatchException | OffsetOutOfRangeException e) {
+            // Serving a part of the log would reset consumers.
+            loading = error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "cannot load groups (" + e.getMessage() + ")");
+            loadAtNs = nowNs + LOAD_RETRY_NS;
+        }
+    }
+
+    /** Makes the senders of all open requests look for the next coordinator. */
+    void close() {
+        queued.clear();
+        held.clear();
+        GroupReply moved = error(ErrorCode.NOT_COORDINATOR, "the broker is no longer the coordinator");
+        List.copyOf(open).forEach(exchange -> send(exchange, moved));
+    }
+
+    private void send(GroupExchange exchange, GroupReply reply) {
+        open.remove(exchange);
+        Location here =
+                GroupService.locate(context.image().get(), context.config().brokerId(), partition.id);
+        exchange.reply(reply.code() == ErrorCode.NOT_COORDINATOR ? reply : reply.withCoordinator(here));
+    }
+
+    private GroupReply leaseLost() {
+        return error(ErrorCode.NOT_COORDINATOR, "the coordinator has lost its coordination session");
+    }
+
+    private GroupReply error(ErrorCode code, String what) {
+        return GroupReply.of(
+                code,
+                what + ": partition=" + partition.log.partition() + ", brokerId="
+                        + context.config().brokerId());
+    }
+
+    private long nowMs() {
+        return Math.floorDiv(lane.nowNs(), MILLISECOND_NS);
+    }
+}

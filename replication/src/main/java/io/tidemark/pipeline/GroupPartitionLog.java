@@ -1,0 +1,141 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.group.GroupCoordinator;
+import io.tidemark.group.GroupLog;
+import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogSlice;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.RecordCursor;
+import io.tidemark.log.StorageException;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupReply;
+import java.util.List;
+import org.agrona.concurrent.EpochClock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads and appends a coordinator's records. Used by the lane only while no event is between the stages. */
+final class GroupPartitionLog implements GroupLog {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupPartitionLog.class);
+
+    /** Bounds the time for which loading delays the lane's other work. */
+    private static final int LOAD_SLICE_BYTES = 128 * 1024;
+
+    private static final int BATCH_HEADER_BYTES = 61;
+
+    private final Lane lane;
+    private final LanePartition partition;
+    private final LaneFaults faults;
+    private final EpochClock clock;
+    private @Nullable BatchBuilder builder;
+    private long builderBytes;
+    private long loadedTo;
+    private int skipped;
+
+    GroupPartitionLog(Lane lane, LanePartition partition, LaneFaults faults, EpochClock clock) {
+        this.lane = lane;
+        this.partition = partition;
+        this.faults = faults;
+        this.clock = clock;
+    }
+
+    /**
+     * Replays the next slice and returns whether the log end is reached. Records above the high watermark count too,
+     * because the previous leader may have acknowledged them.
+     *
+     * @throws StorageException if the slice is unreadable; the call can be repeated
+     */
+    boolean loadSlice(GroupCoordinator coordinator) {
+        Log log = partition.log;
+        long endOffset = log.logEndOffset();
+        loadedTo = Math.max(loadedTo, log.logStartOffset());
+        faults.touch(partition);
+        try (LogSlice slice = new LogSlice()) {
+            if (loadedTo < endOffset && log.read(loadedTo, LOAD_SLICE_BYTES, endOffset, slice)) {
+                log.forEachBatch(loadedTo, slice.nextOffset(), batch -> replay(batch, coordinator));
+                loadedTo = slice.nextOffset();
+            }
+        } catch (CorruptLogException e) {
+            faults.onCorruption(partition.served, e);
+            throw e;
+        } catch (StorageException e) {
+            if (log.isFailed()) {
+                faults.fail(partition, e);
+            }
+            throw e;
+        }
+        return loadedTo >= endOffset;
+    }
+
+    private void replay(RecordBatch batch, GroupCoordinator coordinator) {
+        batch.ensureValid();
+        RecordCursor records = batch.records();
+        while (records.next()) {
+            Entry entry = new Entry(records.key(), records.valueLength() < 0 ? null : records.value());
+            if (!coordinator.replay(entry, records.timestamp()) && Integer.bitCount(++skipped) == 1) {
+                LOG.warn(
+                        "Skipping a group record of unknown format: partition={}, offset={}, skipped={}",
+                        partition.log.partition(),
+                        records.offset(),
+                        skipped);
+            }
+        }
+    }
+
+    @Override
+    public Result append(List<Entry> entries) {
+        int batchBytesMax = partition.log.config().batchBytesMax();
+        long bytes = 0;
+        for (Entry entry : entries) {
+            long bound = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(entry.key().length, valueLength(entry));
+            if (bound > batchBytesMax) {
+                return new Result(
+                        0,
+                        GroupReply.of(
+                                ErrorCode.GROUP_MAX_SIZE_REACHED,
+                                "a group's record does not fit in a batch: bytes=" + bound + ", batch.bytes.max="
+                                        + batchBytesMax + "; raise that setting on the brokers"));
+            }
+            bytes += bound;
+        }
+        int appended = 0;
+        while (appended < entries.size()) {
+            BatchBuilder batch = emptyBatch(bytes, batchBytesMax);
+            long timestamp = Math.max(0, clock.time());
+            for (Entry entry : entries.subList(appended, entries.size())) {
+                if (!batch.hasRoomFor(entry.key().length, valueLength(entry))) {
+                    break;
+                }
+                batch.append(timestamp, entry.key(), entry.value());
+            }
+            batch.build(-1, (short) -1, -1);
+            String failure = lane.appendInternal(partition, batch.buffer(), batch.length());
+            if (failure != null) {
+                return new Result(
+                        appended,
+                        GroupReply.of(
+                                ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                                "cannot append to " + partition.log.partition() + ": " + failure));
+            }
+            appended += batch.recordCount();
+        }
+        return new Result(appended, GroupReply.OK);
+    }
+
+    /** Reuses the builder, because its memory is direct. */
+    private BatchBuilder emptyBatch(long wantedBytes, int batchBytesMax) {
+        if (builder == null || builderBytes < Math.min(wantedBytes, batchBytesMax) || builderBytes > batchBytesMax) {
+            builderBytes = Math.min(2 * wantedBytes, batchBytesMax);
+            builder = new BatchBuilder((int) builderBytes);
+        }
+        builder.reset();
+        return builder;
+    }
+
+    private static int valueLength(Entry entry) {
+        return entry.value() == null ? -1 : entry.value().length;
+    }
+}

@@ -1,0 +1,160 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.TopicState;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionLeader;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupReply.Location;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.PartitionLanes;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes group requests to the lane's coordinators, and redirects the others. Coordinators run between batches, so that
+ * their appends can pass through the stages like any other. Owned by the lane.
+ */
+final class GroupService {
+    private final Lane lane;
+    private final LaneContext context;
+    private final LaneFaults faults;
+    private final MessageWriter writer = new MessageWriter();
+    private final List<GroupPartition> led = new ArrayList<>();
+
+    GroupService(Lane lane, LaneContext context, LaneFaults faults) {
+        this.lane = lane;
+        this.context = context;
+        this.faults = faults;
+    }
+
+    void onRoleChanged(LanePartition partition) {
+        PartitionLeader leader = partition.leader;
+        if (leader != null && GroupsTopic.hasId(partition.id.topicId())) {
+            led.add(new GroupPartition(lane, context, partition, leader, faults));
+        }
+    }
+
+    /** Returns false if the request must go to this broker's controller, which creates the groups topic. */
+    boolean onRequest(InboundConnection source, GroupRequestDecoder message) {
+        GroupRequest request = GroupCodec.decode(message);
+        GroupReply reply;
+        if (request == null || request.groupsPartition() < 0 || request.groupsPartition() >= GroupsTopic.PARTITIONS) {
+            reply = GroupReply.of(
+                    ErrorCode.INVALID_REQUEST,
+                    "unknown group operation or partition: operation=" + message.operation() + ", groupsPartition="
+                            + message.groupsPartition());
+        } else if (source.isOverfull()) {
+            reply = GroupReply.of(ErrorCode.BACK_PRESSURE, ErrorCode.BACK_PRESSURE.text());
+        } else {
+            for (GroupPartition partition : led) {
+                if (partition.number() == request.groupsPartition()
+                        && partition.isLeading()
+                        && !(request instanceof GroupRequest.Find)) {
+                    partition.enqueue(new GroupExchange(request, source, message.correlationId(), writer));
+                    return true;
+                }
+            }
+            reply = redirect(request);
+        }
+        if (reply != null) {
+            GroupCodec.encode(writer, message.correlationId(), reply);
+            source.send(writer.buffer(), 0, writer.length());
+        }
+        return reply != null;
+    }
+
+    private @Nullable GroupReply redirect(GroupRequest request) {
+        ClusterImage image = context.image().get();
+        int self = context.config().brokerId();
+        TopicState topic = image.topic(GroupsTopic.NAME)
+                .filter(TopicState::isInternal)
+                .or(() -> image.topics().stream().filter(TopicState::isInternal).findFirst())
+                .orElse(null);
+        if (topic == null) {
+            return image.controllerBroker() == self
+                    ? null
+                    : GroupReply.of(ErrorCode.NOT_COORDINATOR, "the groups topic is not known yet: brokerId=" + self)
+                            .withCoordinator(locate(image, image.controllerBroker(), null));
+        }
+        PartitionId id = new PartitionId(topic.topicId(), request.groupsPartition());
+        int leader = image.partition(id)
+                .map(known -> known.state().leader().broker())
+                .orElse(-1);
+        Location location = locate(image, leader, id);
+        if (request instanceof GroupRequest.Find && !location.equals(Location.UNKNOWN)) {
+            return GroupReply.OK.withCoordinator(location);
+        }
+        // A fenced broker's metadata may still name it, and must not keep the client from asking others.
+        boolean isHere = leader == self && location.lane() == context.config().lane();
+        String what = location.equals(Location.UNKNOWN) ? "the coordinator is offline" : "not the coordinator";
+        return GroupReply.of(
+                        ErrorCode.NOT_COORDINATOR,
+                        what + ": partition=" + topic.name() + "-" + id.partition() + ", leader=" + leader
+                                + ", brokerId=" + self)
+                .withCoordinator(isHere ? Location.UNKNOWN : location);
+    }
+
+    /** Returns a broker's address with the partition's lane, or with lane 0 if no partition is given. */
+    static Location locate(ClusterImage image, int brokerId, @Nullable PartitionId id) {
+        BrokerRegistration broker = image.brokers().get(brokerId);
+        if (broker == null) {
+            return Location.UNKNOWN;
+        }
+        int laneIndex = id == null
+                ? 0
+                : PartitionLanes.laneOf(
+                        GroupsTopic.ID_HIGH, id.topicId().getLeastSignificantBits(), id.partition(), broker.lanes());
+        return new Location(brokerId, broker.host(), broker.port(), laneIndex);
+    }
+
+    /** Closes the coordinators whose epoch has ended, and runs the others. */
+    void handleQueued() {
+        for (int i = 0; i < led.size(); ) {
+            if (led.get(i).isLeading()) {
+                led.get(i++).handleQueued();
+            } else {
+                led.remove(i).close();
+            }
+        }
+    }
+
+    /** Must follow {@link #handleQueued}, because a former leader's high watermark proves nothing. */
+    void sendCommitted() {
+        for (int i = 0; i < led.size(); i++) {
+            led.get(i).sendCommitted();
+        }
+    }
+
+    int onTime(long nowNs) {
+        int work = 0;
+        for (int i = 0; i < led.size(); i++) {
+            GroupPartition partition = led.get(i);
+            if (partition.isLeading() && nowNs >= partition.deadlineNs()) {
+                partition.onTime(nowNs);
+                work++;
+            }
+        }
+        return work;
+    }
+
+    long deadlineNs() {
+        long deadlineNs = Long.MAX_VALUE;
+        for (int i = 0; i < led.size(); i++) {
+            deadlineNs = Math.min(deadlineNs, led.get(i).deadlineNs());
+        }
+        return deadlineNs;
+    }
+
+    void close() {
+        led.forEach(GroupPartition::close);
+        led.clear();
+    }
+}
