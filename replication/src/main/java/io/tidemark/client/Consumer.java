@@ -1,19 +1,29 @@
 package io.tidemark.client;
 
+import io.tidemark.log.TopicPartition;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads committed records (below the high watermark) of the partitions assigned to it, from their leaders, following
  * the leaders as they change. Fetches ahead of {@link #poll(Duration)} within a bound. Checks the checksum of every
  * batch.
  *
- * <p><b>Threading:</b> one thread at a time; {@link #close()} may be called from any thread.
+ * <p>Partitions come from {@code assign}, or from a consumer group after {@code subscribe}. With a {@linkplain
+ * ConsumerConfig#groupId() group id}, either kind of consumer can {@link #commit()} its positions, and starts at the
+ * committed ones. Calls that query a broker wait for {@link ClientConfig#requestTimeout()} at most.
+ *
+ * <p><b>Threading:</b> one thread at a time; {@link #wakeup()} and {@link #close()} may be called from any thread.
  */
 public interface Consumer extends AutoCloseable {
     /**
-     * Assigns partitions, replacing the previous assignment. New partitions are read from the beginning unless {@link
-     * #seek} is called; retained ones keep their position.
+     * Assigns partitions, replacing the previous assignment. Retained partitions keep their position. New ones start at
+     * the group's committed offset, or else as {@link OffsetReset} says, by default at the beginning.
      *
      * @param topic the topic name
      * @param partitions the partition numbers; none means all
@@ -23,7 +33,112 @@ public interface Consumer extends AutoCloseable {
     void assign(String topic, int... partitions);
 
     /**
-     * Sets the position of a partition.
+     * Like {@link #assign(String, int...)}, for partitions of any topics.
+     *
+     * @param partitions the new assignment; empty means none
+     * @throws IllegalStateException if the consumer is subscribed
+     */
+    default void assign(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("assign");
+    }
+
+    /**
+     * Returns the assigned partitions. In a group, they change during {@code poll}.
+     */
+    default Set<TopicPartition> assignment() {
+        throw new UnsupportedOperationException("assignment");
+    }
+
+    /**
+     * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
+     */
+    default void subscribe(String... topics) {
+        subscribe(List.of(topics));
+    }
+
+    /**
+     * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
+     */
+    default void subscribe(Collection<String> topics) {
+        subscribe(topics, new ConsumerRebalanceListener() {});
+    }
+
+    /**
+     * Shares the partitions of topics with the other members of the group, replacing the previous subscription. Does
+     * not block: the next {@code poll} joins the group. Topics and partitions that are created later are picked up.
+     *
+     * @param topics the topic names; empty means {@link #unsubscribe()}
+     * @param listener is told when the assignment changes
+     * @throws IllegalStateException if there is no group id, or partitions were assigned with {@code assign}
+     */
+    default void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
+        throw new UnsupportedOperationException("subscribe");
+    }
+
+    /**
+     * Returns the subscribed topics.
+     */
+    default Set<String> subscription() {
+        throw new UnsupportedOperationException("subscription");
+    }
+
+    /**
+     * Leaves the group and clears the subscription and the assignment.
+     */
+    default void unsubscribe() {
+        throw new UnsupportedOperationException("unsubscribe");
+    }
+
+    /**
+     * Stores the positions of all assigned partitions for the group, and waits until they are replicated. In a {@link
+     * RecordHandler}, the record being handled is not included.
+     *
+     * @throws CommitFailedException if the partitions may belong to another member now; poll to join again
+     * @throws IllegalStateException if there is no group id
+     */
+    default void commit() {
+        throw new UnsupportedOperationException("commit");
+    }
+
+    /**
+     * Like {@link #commit()}, with explicit offsets.
+     *
+     * @param offsets for each partition, the offset of the next record to read
+     */
+    default void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        throw new UnsupportedOperationException("commit");
+    }
+
+    /**
+     * Like {@link #commit()}, without waiting. A consumer's commits are sent in the order of the calls.
+     *
+     * @return the committed offsets; completes on the client's thread, so attached stages must not block
+     */
+    default CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync() {
+        throw new UnsupportedOperationException("commitAsync");
+    }
+
+    /**
+     * Like {@link #commitAsync()}, with explicit offsets.
+     */
+    default CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync(
+            Map<TopicPartition, OffsetAndMetadata> offsets) {
+        throw new UnsupportedOperationException("commitAsync");
+    }
+
+    /**
+     * Queries the group's committed offsets.
+     *
+     * @param partitions any partitions, assigned or not
+     * @return the offsets, without the partitions that have none
+     * @throws IllegalStateException if there is no group id
+     */
+    default Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("committed");
+    }
+
+    /**
+     * Sets the position of a partition. Takes effect at once, also in a {@link RecordHandler}.
      *
      * @param topic the topic name
      * @param partition an assigned partition
@@ -32,14 +147,108 @@ public interface Consumer extends AutoCloseable {
      */
     void seek(String topic, int partition, long offset);
 
+    /**
+     * Like {@link #seek(String, int, long)}.
+     */
+    default void seek(TopicPartition partition, long offset) {
+        seek(partition.topic(), partition.partition(), offset);
+    }
+
+    /**
+     * Seeks to a stored offset. If it has a leader epoch, {@code poll} reports a loss of the records before it.
+     */
+    default void seek(TopicPartition partition, OffsetAndMetadata offset) {
+        seek(partition, offset.offset());
+    }
+
     /** Seeks to the log start offset of each assigned partition. */
     void seekToBeginning();
+
+    /**
+     * Like {@link #seekToBeginning()}, for these assigned partitions only; empty means none.
+     */
+    default void seekToBeginning(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("seekToBeginning");
+    }
 
     /** Seeks to the high watermark of each assigned partition, as of some point during this call. */
     void seekToEnd();
 
     /**
-     * Waits for records and returns copies of those available.
+     * Like {@link #seekToEnd()}, for these assigned partitions only; empty means none.
+     */
+    default void seekToEnd(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("seekToEnd");
+    }
+
+    /**
+     * Seeks each assigned partition to its first record with this timestamp or a later one, or else to its end.
+     */
+    default void seekToTime(Instant time) {
+        throw new UnsupportedOperationException("seekToTime");
+    }
+
+    /**
+     * Queries the log start offsets of any partitions, assigned or not.
+     */
+    default Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("beginningOffsets");
+    }
+
+    /**
+     * Queries the high watermarks of any partitions, assigned or not.
+     */
+    default Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("endOffsets");
+    }
+
+    /**
+     * Finds in each partition the first committed record whose timestamp is at or after the given one.
+     *
+     * @param timestamps epoch milliseconds, 0 or more, for any partitions, assigned or not
+     * @return the records found, without the partitions that have none
+     */
+    default Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestamps) {
+        throw new UnsupportedOperationException("offsetsForTimes");
+    }
+
+    /**
+     * Stops delivering the records and errors of partitions, at once. A partition stays paused through a rebalance that
+     * assigns it to this consumer again.
+     *
+     * @throws IllegalStateException if a partition is not assigned
+     */
+    default void pause(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("pause");
+    }
+
+    /**
+     * Resumes paused partitions at their positions.
+     *
+     * @throws IllegalStateException if a partition is not assigned
+     */
+    default void resume(Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("resume");
+    }
+
+    /**
+     * Returns the paused partitions.
+     */
+    default Set<TopicPartition> paused() {
+        throw new UnsupportedOperationException("paused");
+    }
+
+    /**
+     * Makes the current or else the next {@code poll}, or wait for a broker, throw {@link WakeupException}.
+     * Thread-safe.
+     */
+    default void wakeup() {
+        throw new UnsupportedOperationException("wakeup");
+    }
+
+    /**
+     * Waits for records and returns copies of those available. A partition's error is thrown again by later polls
+     * until it is resolved; the polls in between return the records of other partitions.
      *
      * @param timeout the maximum wait; zero does not block
      * @return the records, in offset order per partition; empty after a timeout or an interrupt
@@ -71,7 +280,14 @@ public interface Consumer extends AutoCloseable {
      */
     long position(String topic, int partition);
 
-    /** Stops fetching and releases the buffers. Idempotent. The client stays open. */
+    /**
+     * Like {@link #position(String, int)}.
+     */
+    default long position(TopicPartition partition) {
+        return position(partition.topic(), partition.partition());
+    }
+
+    /** Finishes commits in flight, leaves the group and releases the buffers. Idempotent. The client stays open. */
     @Override
     void close();
 }

@@ -1,42 +1,259 @@
 package io.tidemark.client;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()}.
+ * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()} or {@link #from(Properties)}.
  *
- * @param fetchMaxBytes the maximum bytes per fetch and partition; a larger single batch is still returned; default 1
- *     MiB
- * @param fetchMaxWait how long a broker waits for new records before it sends an empty reply; default 500 ms
+ * @param fetchMaxBytes the maximum bytes per fetch and partition, which a single batch may exceed: 1 KiB to 8 MiB,
+ *     default 1 MiB
+ * @param fetchMaxWait how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500
+ *     ms
+ * @param maxPollRecords the maximum number of records per poll; default: no limit
+ * @param autoOffsetReset where to read when there is no valid position; default {@link OffsetReset#DEFAULT}
+ * @param readInPlace whether the handler of an embedded consumer reads the mapped segment instead of a copy of the
+ *     batch, and so keeps that segment on disk while it blocks; default false
+ * @param groupId the group to join and to commit for; default: none
+ * @param groupInstanceId a name, unique in the group, under which a restarted member gets its partitions back;
+ *     default: none
+ * @param sessionTimeout how long the group waits for a heartbeat before it removes the member; default 10 s
+ * @param heartbeatInterval the time between heartbeats, capped at a third of the session timeout; default 500 ms
+ * @param maxPollInterval how long a member may go without polling before it leaves the group; default 5 min
+ * @param enableAutoCommit whether {@code poll} and {@code close} commit the records of earlier polls; default false
+ * @param autoCommitInterval the time between automatic commits; default 5 s
  */
-public record ConsumerConfig(int fetchMaxBytes, Duration fetchMaxWait) {
+public record ConsumerConfig(
+        int fetchMaxBytes,
+        Duration fetchMaxWait,
+        int maxPollRecords,
+        OffsetReset autoOffsetReset,
+        boolean readInPlace,
+        @Nullable String groupId,
+        @Nullable String groupInstanceId,
+        Duration sessionTimeout,
+        Duration heartbeatInterval,
+        Duration maxPollInterval,
+        boolean enableAutoCommit,
+        Duration autoCommitInterval) {
+    private static final int NAME_BYTES_MAX = 255;
+    private static final ConsumerConfig DEFAULTS = builder().build();
+
+    /** Creates a configuration with default values for everything but fetching. */
+    public ConsumerConfig(int fetchMaxBytes, Duration fetchMaxWait) {
+        this(
+                fetchMaxBytes,
+                fetchMaxWait,
+                DEFAULTS.maxPollRecords,
+                DEFAULTS.autoOffsetReset,
+                DEFAULTS.readInPlace,
+                DEFAULTS.groupId,
+                DEFAULTS.groupInstanceId,
+                DEFAULTS.sessionTimeout,
+                DEFAULTS.heartbeatInterval,
+                DEFAULTS.maxPollInterval,
+                DEFAULTS.enableAutoCommit,
+                DEFAULTS.autoCommitInterval);
+    }
+
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
+    }
+
+    /** Returns a builder with the values of this configuration. */
+    public Builder toBuilder() {
+        return builder()
+                .fetchMaxBytes(fetchMaxBytes)
+                .fetchMaxWait(fetchMaxWait)
+                .maxPollRecords(maxPollRecords)
+                .autoOffsetReset(autoOffsetReset)
+                .readInPlace(readInPlace)
+                .groupId(groupId)
+                .groupInstanceId(groupInstanceId)
+                .sessionTimeout(sessionTimeout)
+                .heartbeatInterval(heartbeatInterval)
+                .maxPollInterval(maxPollInterval)
+                .enableAutoCommit(enableAutoCommit)
+                .autoCommitInterval(autoCommitInterval);
+    }
+
+    /**
+     * Reads a configuration from Kafka's keys, such as {@code group.id}. Other keys are ignored, so that one file can
+     * configure a client, a producer and a consumer.
+     *
+     * @throws IllegalArgumentException listing every invalid value
+     */
+    public static ConsumerConfig from(Properties properties) {
+        Map<String, String> values = new TreeMap<>();
+        properties.stringPropertyNames().forEach(key -> values.put(key, properties.getProperty(key)));
+        properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+        Builder builder = builder();
+        List<String> problems = new ArrayList<>();
+        values.forEach((key, value) -> {
+            try {
+                builder.set(key, value.strip());
+            } catch (IllegalArgumentException e) {
+                problems.add(key + "=" + value + ", allowed: "
+                        + (e instanceof NumberFormatException ? "an integer" : e.getMessage()));
+            }
+        });
+        return builder.build(problems);
     }
 
     /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
         private int fetchMaxBytes = 1024 * 1024;
         private Duration fetchMaxWait = Duration.ofMillis(500);
+        private int maxPollRecords = Integer.MAX_VALUE;
+        private OffsetReset autoOffsetReset = OffsetReset.DEFAULT;
+        private boolean readInPlace;
+        private @Nullable String groupId;
+        private @Nullable String groupInstanceId;
+        private Duration sessionTimeout = Duration.ofSeconds(10);
+        private Duration heartbeatInterval = Duration.ofMillis(500);
+        private Duration maxPollInterval = Duration.ofMinutes(5);
+        private boolean enableAutoCommit;
+        private Duration autoCommitInterval = Duration.ofSeconds(5);
 
         private Builder() {}
 
         /**
-         * Sets the maximum bytes per fetch and partition: 1 KiB to 8 MiB, default 1 MiB. A larger single batch is still
-         * returned.
+         * Sets the maximum bytes per fetch and partition, which a single batch may exceed: 1 KiB to 8 MiB, default 1
+         * MiB.
          */
         public Builder fetchMaxBytes(int value) {
             fetchMaxBytes = value;
             return this;
         }
 
-        /** Sets how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500 ms. */
+        /**
+         * Sets how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500 ms.
+         */
         public Builder fetchMaxWait(Duration value) {
             fetchMaxWait = value;
             return this;
+        }
+
+        /**
+         * Sets the maximum number of records per poll; default: no limit.
+         */
+        public Builder maxPollRecords(int value) {
+            maxPollRecords = value;
+            return this;
+        }
+
+        /**
+         * Sets where to read when there is no valid position; default {@link OffsetReset#DEFAULT}.
+         */
+        public Builder autoOffsetReset(OffsetReset value) {
+            autoOffsetReset = value;
+            return this;
+        }
+
+        /**
+         * Sets whether the handler of an embedded consumer reads the mapped segment instead of a copy of the batch,
+         * and so keeps that segment on disk while it blocks; default false.
+         */
+        public Builder readInPlace(boolean value) {
+            readInPlace = value;
+            return this;
+        }
+
+        /**
+         * Sets the group to join and to commit for; default: none.
+         */
+        public Builder groupId(@Nullable String value) {
+            groupId = value;
+            return this;
+        }
+
+        /**
+         * Sets a name, unique in the group, under which a restarted member gets its partitions back; default: none.
+         */
+        public Builder groupInstanceId(@Nullable String value) {
+            groupInstanceId = value;
+            return this;
+        }
+
+        /**
+         * Sets how long the group waits for a heartbeat before it removes the member; default 10 s.
+         */
+        public Builder sessionTimeout(Duration value) {
+            sessionTimeout = value;
+            return this;
+        }
+
+        /**
+         * Sets the time between heartbeats, capped at a third of the session timeout; default 500 ms.
+         */
+        public Builder heartbeatInterval(Duration value) {
+            heartbeatInterval = value;
+            return this;
+        }
+
+        /**
+         * Sets how long a member may go without polling before it leaves the group; default 5 min.
+         */
+        public Builder maxPollInterval(Duration value) {
+            maxPollInterval = value;
+            return this;
+        }
+
+        /**
+         * Sets whether {@code poll} and {@code close} commit the records of earlier polls; default false.
+         */
+        public Builder enableAutoCommit(boolean value) {
+            enableAutoCommit = value;
+            return this;
+        }
+
+        /**
+         * Sets the time between automatic commits; default 5 s.
+         */
+        public Builder autoCommitInterval(Duration value) {
+            autoCommitInterval = value;
+            return this;
+        }
+
+        private Builder set(String key, String value) {
+            return switch (key) {
+                case "max.partition.fetch.bytes" -> fetchMaxBytes(Integer.parseInt(value));
+                case "fetch.max.wait.ms" -> fetchMaxWait(Duration.ofMillis(Long.parseLong(value)));
+                case "max.poll.records" -> maxPollRecords(Integer.parseInt(value));
+                case "auto.offset.reset" -> autoOffsetReset(parseReset(value));
+                case "read.in.place" -> readInPlace(parseBoolean(value));
+                case "group.id" -> groupId(value);
+                case "group.instance.id" -> groupInstanceId(value);
+                case "session.timeout.ms" -> sessionTimeout(Duration.ofMillis(Long.parseLong(value)));
+                case "heartbeat.interval.ms" -> heartbeatInterval(Duration.ofMillis(Long.parseLong(value)));
+                case "max.poll.interval.ms" -> maxPollInterval(Duration.ofMillis(Long.parseLong(value)));
+                case "enable.auto.commit" -> enableAutoCommit(parseBoolean(value));
+                case "auto.commit.interval.ms" -> autoCommitInterval(Duration.ofMillis(Long.parseLong(value)));
+                default -> this;
+            };
+        }
+
+        private static OffsetReset parseReset(String value) {
+            for (OffsetReset policy : OffsetReset.values()) {
+                if (policy.name().equalsIgnoreCase(value)) {
+                    return policy;
+                }
+            }
+            throw new IllegalArgumentException("earliest, latest, none or default");
+        }
+
+        private static boolean parseBoolean(String value) {
+            if (!"true".equalsIgnoreCase(value) && !"false".equalsIgnoreCase(value)) {
+                throw new IllegalArgumentException("true or false");
+            }
+            return Boolean.parseBoolean(value);
         }
 
         /**
@@ -45,17 +262,63 @@ public record ConsumerConfig(int fetchMaxBytes, Duration fetchMaxWait) {
          * @throws IllegalArgumentException listing every invalid value
          */
         public ConsumerConfig build() {
-            List<String> problems = new ArrayList<>();
+            return build(new ArrayList<>());
+        }
+
+        private ConsumerConfig build(List<String> problems) {
             if (fetchMaxBytes < 1024 || fetchMaxBytes > 8 * 1024 * 1024) {
                 problems.add("fetchMaxBytes=" + fetchMaxBytes + ", allowed: 1 KiB to 8 MiB");
             }
-            if (fetchMaxWait.isNegative() || fetchMaxWait.toSeconds() > 60) {
+            if (fetchMaxWait == null || fetchMaxWait.isNegative() || fetchMaxWait.toSeconds() > 60) {
                 problems.add("fetchMaxWait=" + fetchMaxWait + ", allowed: zero to one minute");
             }
+            if (maxPollRecords < 1) {
+                problems.add("maxPollRecords=" + maxPollRecords + ", allowed: 1 or more");
+            }
+            if (autoOffsetReset == null) {
+                problems.add("autoOffsetReset=null, allowed: " + List.of(OffsetReset.values()));
+            }
+            checkGroup(problems);
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ConsumerConfig: " + String.join("; ", problems));
             }
-            return new ConsumerConfig(fetchMaxBytes, fetchMaxWait);
+            return new ConsumerConfig(
+                    fetchMaxBytes,
+                    fetchMaxWait,
+                    maxPollRecords,
+                    autoOffsetReset,
+                    readInPlace,
+                    groupId,
+                    groupInstanceId,
+                    sessionTimeout,
+                    heartbeatInterval,
+                    maxPollInterval,
+                    enableAutoCommit,
+                    autoCommitInterval);
+        }
+
+        private void checkGroup(List<String> problems) {
+            checkName("groupId", groupId, problems);
+            checkName("groupInstanceId", groupInstanceId, problems);
+            if (groupId == null && (groupInstanceId != null || enableAutoCommit)) {
+                problems.add("groupId=null, but groupInstanceId and enableAutoCommit need a group");
+            }
+            checkPositive("sessionTimeout", sessionTimeout, problems);
+            checkPositive("heartbeatInterval", heartbeatInterval, problems);
+            checkPositive("maxPollInterval", maxPollInterval, problems);
+            checkPositive("autoCommitInterval", autoCommitInterval, problems);
+        }
+
+        private static void checkName(String name, @Nullable String value, List<String> problems) {
+            if (value != null && (value.isEmpty() || value.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX)) {
+                problems.add(name + "='" + value + "', allowed: 1 to " + NAME_BYTES_MAX + " bytes");
+            }
+        }
+
+        private static void checkPositive(String name, Duration value, List<String> problems) {
+            if (value == null || value.compareTo(Duration.ofMillis(1)) < 0) {
+                problems.add(name + "=" + value + ", allowed: 1 ms or more");
+            }
         }
     }
 }

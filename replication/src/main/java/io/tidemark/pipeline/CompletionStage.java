@@ -270,6 +270,9 @@ final class CompletionStage {
                 .code(code.code())
                 .logStartOffset(ok ? event.baseOffset : -1)
                 .endOffset(ok ? event.nextOffset : -1)
+                .foundOffset(ok ? event.found.offset() : -1)
+                .foundTimestamp(ok ? event.found.timestamp() : -1)
+                .foundEpoch(ok ? event.found.epoch() : -1)
                 .leaderEpoch(event.leaderEpoch);
         source.send(writer.buffer(), 0, writer.length());
     }

@@ -26,6 +26,7 @@ final class ProgressStage {
     private static final int TICKS_PER_LAG = 4;
     private static final int ANY_EPOCH = -1;
 
+    private final OffsetLookup offsetLookup = new OffsetLookup();
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
     private final ConsumeService consumes;
@@ -190,6 +191,7 @@ final class ProgressStage {
             event.baseOffset = partition.log.logStartOffset();
             event.nextOffset = leader.endOffsetForClients();
             event.leaderEpoch = epoch;
+            offsetLookup.find(event, partition.log, event.nextOffset);
         }
     }
 

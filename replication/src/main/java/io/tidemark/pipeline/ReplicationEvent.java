@@ -36,6 +36,12 @@ final class ReplicationEvent {
 
     int acks;
     long deadlineNs;
+
+    /** The time that an offsets request looks up; negative for none. */
+    long findTimestamp;
+
+    /** The leader epoch whose end an offsets request looks up; negative for none. */
+    int findEpoch;
     /** Holds the batches at {@link #index}; valid only during this event. */
     @Nullable
     DirectBuffer buffer;
@@ -102,6 +108,9 @@ final class ReplicationEvent {
     long baseOffset;
     /** The appended batch's end, or the end offset for an offsets request. */
     long nextOffset;
+
+    /** Set for a successful offsets request. */
+    OffsetLookup.Found found = OffsetLookup.Found.NONE;
 
     PartitionRole role = PartitionRole.NONE;
     /** Whether the log grew. */

@@ -229,6 +229,8 @@ final class RequestDispatcher {
         OffsetsRequestDecoder request =
                 reader.offsetsRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         event.type = EventType.OFFSETS;
+        event.findTimestamp = request.findTimestamp();
+        event.findEpoch = request.findEpoch();
         event.source = source;
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());

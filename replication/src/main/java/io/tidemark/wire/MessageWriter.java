@@ -153,7 +153,10 @@ public final class MessageWriter {
 
     public OffsetsRequestEncoder offsetsRequest() {
         current = offsetsRequest;
-        return offsetsRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+        return offsetsRequest
+                .wrapAndApplyHeader(buffer, 0, messageHeader)
+                .findTimestamp(-1)
+                .findEpoch(-1);
     }
 
     public OffsetsReplyEncoder offsetsReply() {

@@ -58,8 +58,8 @@ public final class Schema {
                         .data("message"));
         message(0, shape("InitProducerIdRequest", 18));
         message(0, shape("InitProducerIdReply", 20).data("message"));
-        message(0, shape("OffsetsRequest", 32));
-        message(0, shape("OffsetsReply", 30));
+        message(0, shape("OffsetsRequest", 32).since(1).fields(12));
+        message(0, shape("OffsetsReply", 30).since(1).fields(20));
         message(
                 0,
                 shape("UpdateStatesRequest", 21)

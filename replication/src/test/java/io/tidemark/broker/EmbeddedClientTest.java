@@ -11,6 +11,7 @@ import io.tidemark.client.BackPressureException;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -114,7 +115,11 @@ class EmbeddedClientTest {
     @Test
     void shouldReadTheSegmentInPlaceAndSurviveACloseDuringTheRead() {
         Broker broker = cluster.start(1);
-        Consumer consumer = consumerOfOneRecord(broker.client());
+        Client client = broker.client();
+        consumerOfOneRecord(client).close();
+        Consumer consumer =
+                client.consumer(ConsumerConfig.builder().readInPlace(true).build());
+        consumer.assign("t");
         List<DirectBuffer> kept = new ArrayList<>();
         consumer.poll(WAIT, record -> {
             assertInstanceOf(MappedByteBuffer.class, record.buffer().byteBuffer());
@@ -143,6 +148,18 @@ class EmbeddedClientTest {
         client.admin().deleteTopic("t");
         Cluster.await("the segment is unmapped", () -> !isMapped());
         assertEquals(7, ByteBuffer.wrap(consumer.poll(WAIT).get(0).value()).getInt());
+    }
+
+    @Test
+    void shouldNotLetABlockedHandlerKeepADeletedSegment() {
+        Client client = cluster.start(1).client();
+        int count = consumerOfOneRecord(client).poll(WAIT, record -> {
+            assertTrue(isMapped());
+            client.admin().deleteTopic("t");
+            Cluster.await("the segment is unmapped", () -> !isMapped());
+            assertEquals(7, ByteBuffer.wrap(record.value()).getInt());
+        });
+        assertEquals(1, count);
     }
 
     @Test

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class LaneClient implements ConnectionHandler {
     final Map<Long, Reply> replies = new HashMap<>();
     final List<Long> order = new ArrayList<>();
     final List<Integer> templates = new ArrayList<>();
+    private final Map<Long, Long> found = new HashMap<>();
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final BatchBuilder builder = new BatchBuilder(1 << 16);
@@ -143,8 +145,19 @@ final class LaneClient implements ConnectionHandler {
     }
 
     long offsets(PartitionId pid) {
+        return offsets(pid, -1, -1);
+    }
+
+    /** Returns the offset that a lookup by time or epoch found. */
+    long found(long id) {
+        return Objects.requireNonNull(found.get(id));
+    }
+
+    long offsets(PartitionId pid, long timestamp, int epoch) {
         long id = ++correlationId;
         writer.offsetsRequest()
+                .findTimestamp(timestamp)
+                .findEpoch(epoch)
                 .correlationId(id)
                 .topicIdHigh(pid.topicId().getMostSignificantBits())
                 .topicIdLow(pid.topicId().getLeastSignificantBits())
@@ -225,6 +238,7 @@ final class LaneClient implements ConnectionHandler {
             case ConsumeReplyDecoder.TEMPLATE_ID -> onConsumeReply(frame);
             case OffsetsReplyDecoder.TEMPLATE_ID -> {
                 OffsetsReplyDecoder reply = reader.offsetsReply(frame.buffer(), at, length);
+                found.put(reply.correlationId(), reply.foundOffset());
                 put(
                         reply.correlationId(),
                         new Reply(

@@ -58,6 +58,20 @@ class LaneConsumeTest extends LaneFixture {
         }
     }
 
+    @Test
+    void shouldFindOnlyCommittedRecordsByTimeAndTheLogEndByEpoch() {
+        holdFollowersBack();
+        client.produce(pid, 0, LEADER, "a");
+        long uncommitted = client.offsets(pid, 0, -1);
+        long byEpoch = client.offsets(pid, -1, 0);
+        long both = client.offsets(pid, 0, 0);
+        cluster.run();
+        assertEquals(ErrorCode.NONE, client.reply(uncommitted).code());
+        assertEquals(-1, client.found(uncommitted));
+        assertEquals(1, client.found(byEpoch));
+        assertEquals(ErrorCode.INVALID_REQUEST, client.reply(both).code());
+    }
+
     // I-21.
     @Test
     void shouldServeReadersByTheLeaderOnly() {

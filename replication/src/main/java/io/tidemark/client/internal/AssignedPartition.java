@@ -1,5 +1,7 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.OffsetReset;
+import io.tidemark.client.TidemarkException;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +19,17 @@ final class AssignedPartition {
     /** Placeholder for the high watermark until it is resolved. */
     static final long END = -1;
 
+    /** Placeholder for the group's committed offset until it is resolved. */
+    static final long COMMITTED = -3;
+
+    /** There is no position until the application seeks. */
+    static final long NO_POSITION = -4;
+
+    /** A seek abandons the request in flight, which cannot be cancelled. This bounds how many can pile up. */
+    private static final int REQUESTS_MAX = 256;
+
     /** The offset that the broker resolved for the seek of a given generation. */
-    record Resolved(int generation, long offset) {}
+    record Resolved(int generation, long offset, int epoch) {}
 
     private final String topic;
     private final int partition;
@@ -27,12 +38,19 @@ final class AssignedPartition {
 
     // Consumer thread only.
     private int generation;
-    private long position = BEGINNING;
+    private long position;
+    private int epoch = FetchedEpochs.NO_EPOCH;
+    private boolean paused;
+    private @Nullable TidemarkException failure;
 
     // Client thread only.
     private final LeaderRoute fetchRoute = LeaderRoute.forReads();
     private int fetchGeneration;
-    private long fetchOffset = BEGINNING;
+    private long fetchOffset;
+    private int fetchRequests;
+    private boolean fetchWaiting;
+    private long fetchWaitingSinceNs;
+    private boolean fetchTopicGone;
     private boolean fetchInFlight;
     private boolean fetchStopped;
     private long fetchAtNs;
@@ -40,8 +58,23 @@ final class AssignedPartition {
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
 
     AssignedPartition(String topic, int partition) {
+        this(topic, partition, BEGINNING);
+    }
+
+    AssignedPartition(String topic, int partition, long start) {
         this.topic = topic;
         this.partition = partition;
+        this.position = start;
+        this.fetchOffset = start;
+    }
+
+    /** Returns the placeholder at which a policy starts. */
+    static long startOf(OffsetReset policy) {
+        return switch (policy) {
+            case DEFAULT, EARLIEST -> BEGINNING;
+            case LATEST -> END;
+            case NONE -> NO_POSITION;
+        };
     }
 
     String topic() {
@@ -67,18 +100,44 @@ final class AssignedPartition {
         final Resolved known = resolved;
         if (position < 0 && known != null && known.generation == generation) {
             position = known.offset;
+            epoch = known.epoch;
         }
         return position;
     }
 
     /** Moves the position past delivered records. */
-    void advance(long next) {
+    void advance(long next, int lastEpoch) {
         position = next;
+        epoch = lastEpoch;
+    }
+
+    /** Returns the leader epoch of the record before the position, or -1. */
+    int epoch() {
+        return Math.max(FetchedEpochs.NO_EPOCH, epoch);
+    }
+
+    boolean isPaused() {
+        return paused;
+    }
+
+    void pause(boolean value) {
+        paused = value;
+    }
+
+    /** Returns the failure that a poll has reported and no seek has resolved. */
+    @Nullable
+    TidemarkException failure() {
+        return failure;
+    }
+
+    void failure(@Nullable TidemarkException value) {
+        failure = value;
     }
 
     /** Seeks to an offset, {@link #BEGINNING} or {@link #END}, and returns the new generation. */
     int seek(long offset) {
         position = offset;
+        failure = null;
         return ++generation;
     }
 
@@ -87,6 +146,8 @@ final class AssignedPartition {
         fetchGeneration = newGeneration;
         fetchOffset = offset;
         fetchStopped = false;
+        fetchInFlight = false;
+        fetchTopicGone = false;
         fetchTopicId = null;
         fetchedEpochs.clear();
     }
@@ -98,12 +159,13 @@ final class AssignedPartition {
     boolean wantsFetch(long nowNs, int chunksMax) {
         return !fetchInFlight
                 && !fetchStopped
+                && fetchRequests < REQUESTS_MAX
                 && (fetchOffset < 0 || chunks.get() < chunksMax)
                 && (fetchAtNs == 0 || Deadlines.passed(nowNs, fetchAtNs));
     }
 
     /** Returns whether a retry backoff is in progress. Client thread only. */
-    boolean isPausing(long nowNs) {
+    boolean isBackingOff(long nowNs) {
         return !fetchInFlight && !fetchStopped && fetchAtNs != 0 && !Deadlines.passed(nowNs, fetchAtNs);
     }
 
@@ -115,14 +177,51 @@ final class AssignedPartition {
         return fetchTopicId.equals(id);
     }
 
+    @Nullable
+    UUID fetchTopicId() {
+        return fetchTopicId;
+    }
+
+    boolean wantsCommittedOffset() {
+        return fetchOffset == COMMITTED && !fetchStopped;
+    }
+
+    /** Starts timing the wait for a successful reply, unless that is being timed already. */
+    void fetchDue(long nowNs) {
+        if (!fetchWaiting) {
+            fetchWaiting = true;
+            fetchWaitingSinceNs = nowNs;
+        }
+    }
+
+    /** Returns how long a successful reply has been overdue, given how long a broker may hold a request. */
+    long fetchStalledNs(long nowNs, long maxWaitNs) {
+        return fetchWaiting ? nowNs - fetchWaitingSinceNs - (fetchInFlight ? maxWaitNs : 0) : 0;
+    }
+
+    boolean isFetchTopicGone() {
+        return fetchTopicGone;
+    }
+
+    /** Stops or resumes fetching as the topic disappears or reappears. */
+    void fetchTopicGone(boolean gone) {
+        fetchTopicGone = gone;
+        fetchStopped = gone;
+    }
+
     void fetchBegun() {
+        fetchRequests++;
         fetchInFlight = true;
     }
 
     /** Ends the request in flight. Returns false if it predates the last seek. */
     boolean fetchEnded(int requestGeneration) {
+        fetchRequests--;
+        if (requestGeneration != fetchGeneration) {
+            return false;
+        }
         fetchInFlight = false;
-        return requestGeneration == fetchGeneration;
+        return true;
     }
 
     void fetchLater(long atNs) {
@@ -132,10 +231,12 @@ final class AssignedPartition {
     /** Stops fetching until the next seek. */
     void fetchStop() {
         fetchStopped = true;
+        fetchWaiting = false;
     }
 
     void fetchedTo(long next) {
         fetchOffset = next;
+        fetchWaiting = false;
         fetchAtNs = 0;
     }
 
@@ -147,7 +248,7 @@ final class AssignedPartition {
     /** Publishes a resolved start offset to the consumer thread. */
     void fetchResolved(long offset) {
         fetchedTo(offset);
-        resolved = new Resolved(fetchGeneration, offset);
+        resolved = new Resolved(fetchGeneration, offset, fetchedEpochs.last());
     }
 
     /** Returns the next offset to fetch; negative until resolved. */

@@ -28,6 +28,7 @@ abstract class Call<T> implements ReplyHandler {
     private final List<BrokerConnection> asked = new ArrayList<>();
     private boolean outcomeUnknown;
     private boolean pausing;
+    private boolean retried;
     private long askAtNs;
 
     Call(String what, long deadlineNs) {
@@ -63,6 +64,10 @@ abstract class Call<T> implements ReplyHandler {
         return outcomeUnknown;
     }
 
+    final boolean wasRetried() {
+        return retried;
+    }
+
     final void complete(T value) {
         result.complete(value);
     }
@@ -76,6 +81,7 @@ abstract class Call<T> implements ReplyHandler {
         lastCode = code;
         lastFailure = reason;
         pausing = true;
+        retried = true;
     }
 
     /** Creates the timeout exception from the last error. */

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
+import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.Condition;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Passes chunks from the client thread to the consumer thread and recycles their buffers. The fetcher's prefetch limit
  * bounds it. The lock is used only to block an idle consumer.
  */
-final class ChunkQueue {
+final class ChunkQueue implements Iterable<FetchedChunk> {
     private static final int BUFFER_MIN = 16 * 1024;
 
     private final Queue<FetchedChunk> chunks = new ConcurrentLinkedQueue<>();
@@ -21,6 +22,7 @@ final class ChunkQueue {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private long signals;
+    private volatile boolean deliveryStopped;
     private volatile @Nullable TidemarkException ended;
 
     /** Returns a buffer of at least this length. Client thread only. */
@@ -82,16 +84,28 @@ final class ChunkQueue {
         }
     }
 
-    /** Returns the first chunk, or null. Consumer thread only. */
-    @Nullable
-    FetchedChunk peek() {
-        return chunks.peek();
+    /** Makes a poll stop after the current record, or stop waiting, and check the consumer's state. Thread-safe. */
+    void stopDelivery() {
+        deliveryStopped = true;
+        signal();
     }
 
-    /** Removes the chunk returned by {@link #peek()} and recycles its buffer. Consumer thread only. */
-    void remove(FetchedChunk chunk) {
-        chunks.remove();
-        chunk.source().chunks().decrementAndGet();
+    /** Call this before checking the consumer's state. */
+    void allowDelivery() {
+        deliveryStopped = false;
+    }
+
+    boolean isDeliveryStopped() {
+        return deliveryStopped;
+    }
+
+    @Override
+    public Iterator<FetchedChunk> iterator() {
+        return chunks.iterator();
+    }
+
+    /** Frees a chunk that was removed through the iterator. Consumer thread only. */
+    void recycle(FetchedChunk chunk) {
         chunk.release();
         if (chunk.isPooled()) {
             free.add(chunk.buffer());
@@ -103,11 +117,17 @@ final class ChunkQueue {
         chunks.forEach(FetchedChunk::detachIfIdle);
     }
 
-    /** Closes the queue and ends all waits. Client thread only. */
+    /** Closes the queue and ends all waits. Thread-safe. */
     void end(TidemarkException reason) {
-        ended = reason;
+        if (ended == null) {
+            ended = reason;
+        }
         chunks.forEach(FetchedChunk::release);
-        signal();
+        stopDelivery();
+    }
+
+    boolean isOpen() {
+        return ended == null;
     }
 
     /** Throws the exception passed to {@link #end}, if any. */

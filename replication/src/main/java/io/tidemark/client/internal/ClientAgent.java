@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -66,7 +67,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final ClusterBinding cluster = new ClusterBinding();
     private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final List<ClientProducer> producers = new ArrayList<>();
-    private final List<ClientConsumer> consumers = new ArrayList<>();
+    private final List<ClientConsumer> consumers = new CopyOnWriteArrayList<>();
     private final List<TopicWait> topicWaits = new ArrayList<>();
     private final CompletableFuture<Context> started = new CompletableFuture<>();
     private volatile @Nullable Transport transport;
@@ -156,9 +157,10 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
         producers.removeIf(ClientProducer::finishInterruptedClose);
         for (int i = 0; i < consumers.size(); i++) {
-            work += consumers.get(i).fetcher().tick(nowNs);
-            idleNs = Math.min(idleNs, consumers.get(i).fetcher().idleNs());
+            work += consumers.get(i).tick(nowNs);
+            idleNs = Math.min(idleNs, consumers.get(i).idleNs());
         }
+        consumers.removeIf(ClientConsumer::hasEnded);
         topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
         current.calls.tick(current.metadata.view(), nowNs);
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
@@ -425,12 +427,11 @@ final class ClientAgent implements Agent, IdleStrategy {
         execute(() -> consumers.add(consumer));
     }
 
-    /** Closes a consumer, unless the client is closed. Must not be called on the client thread. */
-    void remove(ClientConsumer consumer) {
-        end(() -> {
-            consumers.remove(consumer);
-            consumer.end(new ClientClosedException("the consumer is closed"));
-        });
+    /** Lets the consumers finish their commits and leave their groups before the client stops. Thread-safe. */
+    void closeConsumers() {
+        if (ended == null) {
+            ClientConsumer.closeAll(consumers, "the client is closed");
+        }
     }
 
     private void end(Runnable ending) {

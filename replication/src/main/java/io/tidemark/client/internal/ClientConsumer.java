@@ -1,101 +1,200 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.RecordHandler;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.RecordView;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.HeaderCursor;
-import io.tidemark.log.InvalidBatchException;
-import io.tidemark.log.MissingCodecException;
-import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
-import org.agrona.DirectBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The application side of a consumer. Not thread-safe, except for {@link #close()}. */
+/** The application side of a consumer. Not thread-safe, except for {@link #wakeup()} and {@link #close()}. */
 final class ClientConsumer implements Consumer {
-    private static final int CHUNKS_PER_POLL_MAX = 64;
+    private static final Logger LOG = LoggerFactory.getLogger(ClientConsumer.class);
+    private static final long CLOSE_WAIT_SECONDS = 5;
+    private static final int SUBSCRIBED_TOPICS_MAX = 10_000;
 
-    private final ClientAgent agent;
+    /** How often a failure is thrown again while polls wait or deliver the records of other partitions. */
+    private static final long REPEAT_FAILURE_NS = 1_000_000_000L;
+
+    private final ClientAgent.Context context;
     private final NanoClock clock;
-    private final long requestTimeoutNs;
     private final ChunkQueue chunks = new ChunkQueue();
     private final Fetcher fetcher;
-    private final RecordBatch batch = new RecordBatch();
-    private final CurrentRecord view = new CurrentRecord();
-    /** The number of records that the current poll has delivered. */
-    private int deliveredCount;
+    private final Assignment assignment;
+    private final ChunkReader reader;
+    private final ConsumerWaits waits;
+    private final @Nullable ConsumerGroup group;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private volatile @Nullable Thread lastPoller;
+    private boolean polling;
+    private boolean lastPollFailed;
+    private long repeatFailureAtNs;
 
-    private List<AssignedPartition> assigned = List.of();
-    private volatile boolean closed;
+    // Client thread only.
+    private boolean closing;
 
     ClientConsumer(ConsumerConfig config, ClientAgent.Context context) {
-        this.agent = context.agent();
+        // The record's constructors do not validate. Brokers cap the fetch limits, so any values will do for those.
+        Objects.requireNonNull(config.fetchMaxWait(), "fetchMaxWait");
+        config.toBuilder().fetchMaxBytes(1024).fetchMaxWait(Duration.ZERO).build();
+        this.context = context;
         this.clock = context.clock();
-        this.requestTimeoutNs = context.requestTimeoutNs();
         this.fetcher = new Fetcher(config, context, chunks);
-    }
-
-    /** Returns the fetcher, which only the client thread may use. */
-    Fetcher fetcher() {
-        return fetcher;
+        this.assignment = new Assignment(config, context.agent(), fetcher);
+        this.reader = new ChunkReader(config, context.agent(), chunks, assignment);
+        this.waits = new ConsumerWaits(context, chunks);
+        this.group = config.groupId() == null ? null : new ConsumerGroup(config, context, assignment, fetcher, chunks);
     }
 
     @Override
     public void assign(String topic, int... partitions) {
         chunks.checkOpen();
-        final int highest = Arrays.stream(partitions).max().orElse(0);
-        final int count = agent.awaitFreshTopic(topic, highest, requestTimeoutNs)
+        final int count = waits.topic(topic, Arrays.stream(partitions).max().orElse(0))
                 .partitions()
                 .size();
-        final TreeSet<Integer> wanted = new TreeSet<>();
-        for (int partition : partitions) {
-            if (partition < 0 || partition >= count) {
-                throw new IllegalArgumentException(
-                        "no such partition: topic=" + topic + ", partition=" + partition + ", partitionCount=" + count);
-            }
-            wanted.add(partition);
-        }
-        for (int partition = 0; partition < count && partitions.length == 0; partition++) {
-            wanted.add(partition);
-        }
-        final List<AssignedPartition> next = new ArrayList<>();
-        for (int partition : wanted) {
-            final AssignedPartition known = find(topic, partition);
-            next.add(known != null ? known : new AssignedPartition(topic, partition));
-        }
-        final List<AssignedPartition> replacement = List.copyOf(next);
-        assigned = replacement;
-        agent.execute(() -> fetcher.assign(replacement));
+        final IntStream numbers = partitions.length == 0
+                ? IntStream.range(0, count)
+                : Arrays.stream(partitions).sorted();
+        assignManually(
+                numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
     }
 
-    private @Nullable AssignedPartition find(String topic, int partition) {
-        for (AssignedPartition candidate : assigned) {
-            if (candidate.partition() == partition && candidate.topic().equals(topic)) {
-                return candidate;
-            }
-        }
-        return null;
+    @Override
+    public void assign(Collection<TopicPartition> partitions) {
+        waits.checkExist(partitions);
+        assignManually(partitions);
     }
 
-    private AssignedPartition get(String topic, int partition) {
-        final AssignedPartition known = find(topic, partition);
-        if (known == null) {
+    private void assignManually(Collection<TopicPartition> partitions) {
+        if (!subscription().isEmpty()) {
             throw new IllegalStateException(
-                    "partition not assigned: topic=" + topic + ", partition=" + partition + "; assign it first");
+                    "the consumer is subscribed: topics=" + subscription() + "; call unsubscribe first");
         }
-        return known;
+        if (group != null) {
+            group.autoCommit();
+        }
+        assignment.replace(partitions);
+    }
+
+    @Override
+    public Set<TopicPartition> assignment() {
+        return assignment.names();
+    }
+
+    @Override
+    public void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
+        Objects.requireNonNull(listener, "listener");
+        final Set<String> names = new TreeSet<>();
+        // The constructor validates the name.
+        topics.forEach(topic -> names.add(new TopicPartition(topic, 0).topic()));
+        if (names.size() > SUBSCRIBED_TOPICS_MAX) {
+            throw new IllegalArgumentException(
+                    "too many topics: count=" + names.size() + ", max=" + SUBSCRIBED_TOPICS_MAX);
+        }
+        if (names.isEmpty()) {
+            unsubscribe();
+        } else {
+            group().subscribe(Collections.unmodifiableSet(names), listener);
+            chunks.stopDelivery();
+        }
+    }
+
+    @Override
+    public Set<String> subscription() {
+        return group == null ? Set.of() : group.topics();
+    }
+
+    @Override
+    public void unsubscribe() {
+        chunks.checkOpen();
+        if (group == null) {
+            assignment.replace(List.of());
+        } else {
+            group.unsubscribe();
+        }
+    }
+
+    private ConsumerGroup group() {
+        chunks.checkOpen();
+        if (group == null) {
+            throw new IllegalStateException("the consumer has no group; set groupId in its ConsumerConfig");
+        }
+        return group;
+    }
+
+    @Override
+    public void commit() {
+        commit(assignment.positions());
+    }
+
+    @Override
+    public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        waits.checkMayBlock();
+        final CompletableFuture<?> result = commitAsync(offsets);
+        try {
+            waits.get(result, "a commit");
+        } catch (TidemarkException e) {
+            final boolean isOutcome =
+                    result.handle((done, failure) -> e.equals(failure)).getNow(false);
+            throw isOutcome ? e : e.withUnknownOutcome();
+        }
+    }
+
+    @Override
+    public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync() {
+        return group().commit(assignment.positions());
+    }
+
+    @Override
+    public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync(
+            Map<TopicPartition, OffsetAndMetadata> offsets) {
+        if (group().topics().isEmpty() && !assignment.names().containsAll(offsets.keySet())) {
+            waits.checkExist(offsets.keySet());
+        }
+        return group().commit(new LinkedHashMap<>(offsets));
+    }
+
+    @Override
+    public Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
+        waits.checkExist(partitions);
+        final Map<TopicPartition, OffsetAndMetadata> offsets = waits.get(group().committed(), "committed offsets");
+        offsets.keySet().retainAll(new HashSet<>(partitions));
+        return offsets;
     }
 
     @Override
@@ -104,56 +203,150 @@ final class ClientConsumer implements Consumer {
             throw new IllegalArgumentException(
                     "negative offset: topic=" + topic + ", partition=" + partition + ", offset=" + offset);
         }
-        seek(get(topic, partition), offset);
+        chunks.checkOpen();
+        assignment.seek(assignment.get(topic, partition), offset);
     }
 
-    private void seek(AssignedPartition partition, long offset) {
+    @Override
+    public void seek(TopicPartition partition, OffsetAndMetadata offset) {
         chunks.checkOpen();
-        final int generation = partition.seek(offset);
-        agent.execute(() -> partition.fetchFrom(generation, offset));
+        assignment.seek(assignment.get(partition), offset.offset(), offset.leaderEpoch());
     }
 
     @Override
     public void seekToBeginning() {
-        assigned.forEach(partition -> seek(partition, AssignedPartition.BEGINNING));
+        seekToBeginning(assignment.names());
+    }
+
+    @Override
+    public void seekToBeginning(Collection<TopicPartition> partitions) {
+        assigned(partitions).forEach(partition -> assignment.seek(partition, AssignedPartition.BEGINNING));
     }
 
     @Override
     public void seekToEnd() {
-        assigned.forEach(partition -> seek(partition, AssignedPartition.END));
-        final long deadlineNs = Deadlines.after(clock.nanoTime(), requestTimeoutNs);
-        assigned.forEach(partition -> resolve(partition, deadlineNs));
+        seekToEnd(assignment.names());
+    }
+
+    @Override
+    public void seekToEnd(Collection<TopicPartition> partitions) {
+        final List<AssignedPartition> moved = assigned(partitions);
+        moved.forEach(partition -> assignment.seek(partition, AssignedPartition.END));
+        final long deadlineNs = waits.requestDeadlineNs();
+        moved.forEach(partition -> resolve(partition, deadlineNs));
+    }
+
+    private List<AssignedPartition> assigned(Collection<TopicPartition> partitions) {
+        chunks.checkOpen();
+        return assignment.getAll(partitions);
+    }
+
+    @Override
+    public void seekToTime(Instant time) {
+        final long timestamp = Math.max(0, TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, time)));
+        lookUp(
+                        assignment.names(),
+                        name -> timestamp,
+                        at -> at.found() == null ? at.end() : at.found().offset())
+                .forEach((name, offset) -> seek(name, offset));
+    }
+
+    @Override
+    public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
+        return lookUp(partitions, name -> OffsetsCall.NO_TIMESTAMP, OffsetsCall.Offsets::start);
+    }
+
+    @Override
+    public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
+        return lookUp(partitions, name -> OffsetsCall.NO_TIMESTAMP, OffsetsCall.Offsets::end);
+    }
+
+    @Override
+    public Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestamps) {
+        timestamps.forEach((name, timestamp) -> {
+            if (timestamp < 0) {
+                throw new IllegalArgumentException(
+                        "negative timestamp: partition=" + name + ", timestamp=" + timestamp);
+            }
+        });
+        final Map<TopicPartition, OffsetAndTimestamp> found = new LinkedHashMap<>();
+        lookUp(timestamps.keySet(), name -> Objects.requireNonNull(timestamps.get(name)), at -> at)
+                .forEach((name, at) -> {
+                    if (at.found() != null) {
+                        found.put(name, at.found());
+                    }
+                });
+        return found;
+    }
+
+    private <T> Map<TopicPartition, T> lookUp(
+            Collection<TopicPartition> partitions,
+            ToLongFunction<TopicPartition> timestamps,
+            Function<OffsetsCall.Offsets, T> resultOf) {
+        waits.checkExist(partitions);
+        final long deadlineNs = waits.requestDeadlineNs();
+        final Map<TopicPartition, OffsetsCall> calls = new LinkedHashMap<>();
+        for (TopicPartition name : partitions) {
+            calls.put(name, new OffsetsCall(name, timestamps.applyAsLong(name), context.metadata(), deadlineNs));
+        }
+        context.agent().execute(() -> calls.values().forEach(context.calls()::add));
+        final Map<TopicPartition, T> results = new LinkedHashMap<>();
+        calls.forEach(
+                (name, call) -> results.put(name, resultOf.apply(waits.get(call.result(), "offsets of " + name))));
+        return results;
+    }
+
+    @Override
+    public void pause(Collection<TopicPartition> partitions) {
+        setPaused(partitions, true);
+    }
+
+    @Override
+    public void resume(Collection<TopicPartition> partitions) {
+        setPaused(partitions, false);
+    }
+
+    private void setPaused(Collection<TopicPartition> partitions, boolean paused) {
+        assigned(partitions).forEach(partition -> partition.pause(paused));
+        // Also on resume: a running poll may have passed over the partition's first chunk.
+        chunks.stopDelivery();
+    }
+
+    @Override
+    public Set<TopicPartition> paused() {
+        return assignment.paused();
+    }
+
+    @Override
+    public void wakeup() {
+        waits.wakeup();
     }
 
     @Override
     public long position(String topic, int partition) {
-        return resolve(get(topic, partition), Deadlines.after(clock.nanoTime(), requestTimeoutNs));
+        chunks.checkOpen();
+        return resolve(assignment.get(topic, partition), waits.requestDeadlineNs());
     }
 
     private long resolve(AssignedPartition partition, long deadlineNs) {
-        while (true) {
-            chunks.checkOpen();
-            final long seen = chunks.signals();
-            final long position = partition.position();
-            if (position >= 0) {
-                return position;
-            }
-            if (!chunks.await(seen, clock, deadlineNs)) {
-                if (Thread.currentThread().isInterrupted()) {
-                    throw new TidemarkException(
-                            ErrorCode.REQUEST_TIMED_OUT,
-                            "interrupted while waiting for a position: topic=" + partition.topic() + ", partition="
-                                    + partition.partition(),
-                            null);
-                }
+        if (partition.position() < 0) {
+            final String where = "topic=" + partition.topic() + ", partition=" + partition.partition();
+            if (!waits.until(() -> isResolved(partition), "a position: " + where, deadlineNs)) {
                 throw new TidemarkException(
                         ErrorCode.REQUEST_TIMED_OUT,
-                        "timed out resolving the start offset: topic=" + partition.topic() + ", partition="
-                                + partition.partition() + "; check that its leader is running"
-                                + agent.cluster().warning(),
+                        "timed out resolving the start offset: " + where + "; check that its leader is running"
+                                + context.agent().cluster().warning(),
                         null);
             }
         }
+        return partition.position();
+    }
+
+    private boolean isResolved(AssignedPartition partition) {
+        if (partition.position() < 0) {
+            reader.checkNotFailed(partition);
+        }
+        return partition.position() >= 0;
     }
 
     @Override
@@ -184,189 +377,145 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public int poll(Duration timeout, RecordHandler handler) {
-        final long deadlineNs = Deadlines.after(clock.nanoTime(), Deadlines.durationNs(timeout));
+        Objects.requireNonNull(handler, "handler");
+        final long timeoutNs = timeout.isNegative() ? 0 : Deadlines.durationNs(timeout);
+        if (polling) {
+            throw new IllegalStateException("poll was called from a handler or listener, or by two threads at once");
+        }
+        polling = true;
+        lastPoller = Thread.currentThread();
+        try {
+            final int count = pollUntil(Deadlines.after(clock.nanoTime(), timeoutNs), handler);
+            lastPollFailed = false;
+            return count;
+        } catch (TidemarkException e) {
+            lastPollFailed = true;
+            repeatFailureAtNs = Deadlines.after(clock.nanoTime(), REPEAT_FAILURE_NS);
+            throw e;
+        } finally {
+            polling = false;
+            if (group != null) {
+                group.polledAt(clock.nanoTime());
+            }
+        }
+    }
+
+    private int pollUntil(long deadlineNs, RecordHandler handler) {
         while (true) {
-            chunks.checkOpen();
             final long seen = chunks.signals();
-            final int count = drain(handler);
-            if (count > 0 || !chunks.await(seen, clock, deadlineNs)) {
+            chunks.allowDelivery();
+            waits.check();
+            final long nowNs = clock.nanoTime();
+            long waitNs = Math.min(
+                    Deadlines.left(nowNs, deadlineNs), group == null ? Deadlines.FOREVER_NS : group.poll(nowNs));
+            final boolean hasFailure = reader.hasFailure();
+            if (hasFailure && !lastPollFailed && Deadlines.passed(nowNs, repeatFailureAtNs)) {
+                reader.repeatFailure();
+            }
+            final int count = reader.drain(handler);
+            if (count > 0 || Thread.currentThread().isInterrupted()) {
                 return count;
             }
-        }
-    }
-
-    private int drain(RecordHandler handler) {
-        deliveredCount = 0;
-        for (int i = 0; i < CHUNKS_PER_POLL_MAX; i++) {
-            final FetchedChunk chunk = chunks.peek();
-            if (chunk == null) {
-                break;
-            }
-            final boolean current =
-                    chunk.generation() == chunk.source().generation() && assigned.contains(chunk.source());
-            if (current && chunk.failure() != null) {
-                if (deliveredCount > 0) {
-                    // Return the delivered records first; the next poll reports the failure.
-                    break;
+            if (hasFailure) {
+                waitNs = Math.min(waitNs, Deadlines.left(nowNs, repeatFailureAtNs));
+                if (waitNs == 0) {
+                    reader.repeatFailure();
                 }
-                remove(chunk);
-                throw chunk.failure();
             }
-            if (current && !deliver(chunk, handler)) {
-                break;
+            if (Deadlines.passed(nowNs, deadlineNs)) {
+                return 0;
             }
-            remove(chunk);
-        }
-        return deliveredCount;
-    }
-
-    private void remove(FetchedChunk chunk) {
-        final boolean wasFull = chunk.source().chunks().get() >= Fetcher.CHUNKS_MAX;
-        chunks.remove(chunk);
-        if (wasFull) {
-            agent.wakeUp();
-        }
-    }
-
-    /** Returns false if a corrupt batch follows records of this poll; the next poll starts at that batch. */
-    private boolean deliver(FetchedChunk chunk, RecordHandler handler) {
-        final AssignedPartition source = chunk.source();
-        if (!chunk.pin()) {
-            // Closed by another thread.
-            return false;
-        }
-        int at = 0;
-        try {
-            while (at < chunk.length()) {
-                batch.wrap(chunk.buffer(), at, chunk.length() - at);
-                at += batch.sizeInBytes();
-                if (batch.nextOffset() <= source.position()) {
-                    continue;
-                }
-                batch.ensureValid();
-                if (!batch.isControl()) {
-                    handOverRecords(source, handler);
-                }
-                source.advance(batch.nextOffset());
+            if (group != null) {
+                group.polledAt(nowNs + waitNs);
             }
-        } catch (InvalidBatchException | InternalError e) {
-            if (deliveredCount > 0) {
-                return false;
-            }
-            // Discard and refetch: a retry or another replica may return intact data.
-            remove(chunk);
-            seek(source, source.position());
-            if (e instanceof MissingCodecException missing) {
-                throw missing;
-            }
-            throw new TidemarkException(
-                    ErrorCode.CORRUPT_BATCH,
-                    "corrupt batch received: topic=" + source.topic() + ", partition=" + source.partition()
-                            + ", position=" + source.position() + ", cause=" + e.getMessage(),
-                    e);
-        } finally {
-            chunk.unpin();
-        }
-        return true;
-    }
-
-    private void handOverRecords(AssignedPartition source, RecordHandler handler) {
-        final RecordCursor cursor = batch.records();
-        while (cursor.next()) {
-            if (cursor.offset() >= source.position()) {
-                handler.onRecord(view.at(source, cursor));
-                source.advance(cursor.offset() + 1);
-                deliveredCount++;
-            }
+            chunks.await(seen, clock, nowNs + waitNs);
         }
     }
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
-            agent.remove(this);
+        if (closed.getAndSet(true)) {
+            return;
+        }
+        final boolean interrupted = Thread.interrupted();
+        try {
+            // Another thread may still be processing the records of its last poll, so those must not be committed.
+            final Thread poller = lastPoller;
+            if (group != null
+                    && chunks.isOpen()
+                    && (poller == null || poller == Thread.currentThread() || !poller.isAlive())) {
+                waits.clearWakeup();
+                group.release();
+            }
+        } finally {
+            closeAll(List.of(this), "the consumer is closed");
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
-    /** Closes the consumer; later calls throw the given exception. Client thread only. */
+    /** Closes consumers, and waits a few seconds at most for their commits and leaves. Thread-safe. */
+    static void closeAll(Collection<ClientConsumer> consumers, String reason) {
+        final List<CompletableFuture<?>> leaving = new ArrayList<>();
+        for (ClientConsumer consumer : consumers) {
+            if (consumer.beginClose(reason)) {
+                leaving.add(consumer.ended);
+            }
+        }
+        try {
+            CompletableFuture.allOf(leaving.toArray(CompletableFuture<?>[]::new))
+                    .get(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.warn("a consumer closed before its coordinator replied; its last commits may not be stored");
+        }
+    }
+
+    /** Returns whether the caller should wait for the end. */
+    private boolean beginClose(String reason) {
+        chunks.end(new ClientClosedException(reason));
+        try {
+            context.agent().execute(() -> {
+                closing = true;
+                fetcher.assign(List.of());
+                if (group != null) {
+                    group.beginClose();
+                }
+            });
+        } catch (ClientClosedException e) {
+            // The client has ended the consumer.
+            return false;
+        }
+        return group != null && !context.agent().isOwnThread();
+    }
+
+    /** Returns the number of fetches sent. Client thread only. */
+    int tick(long nowNs) {
+        final int work = group == null ? fetcher.tick(nowNs) : group.tick(nowNs);
+        if (closing && (group == null || group.isIdle())) {
+            end(new ClientClosedException("the consumer is closed"));
+        }
+        return work;
+    }
+
+    /** Returns how long the client thread may park. */
+    long idleNs() {
+        return group == null ? fetcher.idleNs() : Math.min(fetcher.idleNs(), group.idleNs());
+    }
+
+    boolean hasEnded() {
+        return ended.isDone();
+    }
+
+    /** Stops all work; later calls throw the given exception. Client thread only. */
     void end(TidemarkException reason) {
         fetcher.assign(List.of());
         chunks.end(reason);
-    }
-
-    /** The record under the cursor. */
-    private static final class CurrentRecord implements RecordView {
-        private AssignedPartition source = new AssignedPartition("", 0);
-        private @Nullable RecordCursor cursor;
-
-        CurrentRecord at(AssignedPartition partition, RecordCursor record) {
-            source = partition;
-            cursor = record;
-            return this;
+        if (group != null) {
+            group.end(reason);
         }
-
-        private RecordCursor cursor() {
-            final RecordCursor current = cursor;
-            if (current == null) {
-                throw new IllegalStateException("no record is being delivered");
-            }
-            return current;
-        }
-
-        @Override
-        public String topic() {
-            return source.topic();
-        }
-
-        @Override
-        public int partition() {
-            return source.partition();
-        }
-
-        @Override
-        public long offset() {
-            return cursor().offset();
-        }
-
-        @Override
-        public long timestamp() {
-            return cursor().timestamp();
-        }
-
-        @Override
-        public DirectBuffer buffer() {
-            return cursor().buffer();
-        }
-
-        @Override
-        public int keyIndex() {
-            return cursor().keyOffset();
-        }
-
-        @Override
-        public int keyLength() {
-            return cursor().keyLength();
-        }
-
-        @Override
-        public int valueIndex() {
-            return cursor().valueOffset();
-        }
-
-        @Override
-        public int valueLength() {
-            return cursor().valueLength();
-        }
-
-        @Override
-        public int headersCount() {
-            return cursor().headersCount();
-        }
-
-        @Override
-        public HeaderCursor headers() {
-            return cursor().headers();
-        }
+        ended.complete(true);
     }
 }

@@ -21,6 +21,7 @@ final class FetchedChunk {
     private final int length;
     private final @Nullable TidemarkException failure;
     private final @Nullable LogSlice lease;
+    private int readIndex;
     private int pins;
     private boolean released;
     private boolean idle;
@@ -59,9 +60,18 @@ final class FetchedChunk {
         return source;
     }
 
-    /** The seek that this chunk was fetched for. */
-    int generation() {
-        return generation;
+    /** Whether a seek or a new assignment has made the chunk obsolete. Consumer thread only. */
+    boolean isStale() {
+        return generation != source.generation();
+    }
+
+    /** The index of the first batch that has not been delivered completely. Consumer thread only. */
+    int readIndex() {
+        return readIndex;
+    }
+
+    void skip(int batchBytes) {
+        readIndex += batchBytes;
     }
 
     UnsafeBuffer buffer() {

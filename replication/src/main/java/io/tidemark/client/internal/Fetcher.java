@@ -16,8 +16,12 @@ import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Fetches for one consumer, with one request in flight and at most {@link #CHUNKS_MAX} unconsumed replies per
@@ -27,6 +31,11 @@ final class Fetcher {
     /** Chunks per partition that are fetched ahead of the consumer. */
     static final int CHUNKS_MAX = 2;
 
+    private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
+    private static final String NO_REPLY = "no reply";
+    private static final long STALLED_NS = 5_000_000_000L;
+    private static final long WARN_NS = 10_000_000_000L;
+    private static final long WAIT_MAX_NS = 60_000_000_000L;
     private static final long RETRY_PAUSE_NS = 20_000_000L;
     private static final long LEASE_IDLE_NS = 1_000_000_000L;
     private static final long PARK_NS = 20_000_000L;
@@ -38,12 +47,15 @@ final class Fetcher {
     private final ConsumerConfig config;
     private final ClientAgent.Context context;
     private final ChunkQueue chunks;
+    private final long maxWaitNs;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final RecordBatch batch = new RecordBatch();
     private List<AssignedPartition> partitions = List.of();
     private long nowNs;
     private long detachAtNs;
+    private long warnAtNs;
+    private String lastFailure = NO_REPLY;
     private long idleNs = FOREVER_NS;
 
     Fetcher(ConsumerConfig config, ClientAgent.Context context, ChunkQueue chunks) {
@@ -51,11 +63,17 @@ final class Fetcher {
         this.context = context;
         this.chunks = chunks;
         this.detachAtNs = context.clock().nanoTime();
+        this.warnAtNs = detachAtNs;
+        this.maxWaitNs = Math.max(0, Math.min(WAIT_MAX_NS, TimeUnit.NANOSECONDS.convert(config.fetchMaxWait())));
     }
 
     /** Replaces the assignment. The list must be immutable. */
     void assign(List<AssignedPartition> assigned) {
         partitions = assigned;
+    }
+
+    List<AssignedPartition> partitions() {
+        return partitions;
     }
 
     /** Sends the requests that are due and returns their number. */
@@ -65,18 +83,23 @@ final class Fetcher {
         if (Deadlines.passed(now, detachAtNs)) {
             detachAtNs = Deadlines.after(now, LEASE_IDLE_NS);
             chunks.detachIdle();
+            warnIfStalled();
         }
         int sent = 0;
         for (int i = 0; i < partitions.size(); i++) {
             final AssignedPartition partition = partitions.get(i);
             if (partition.wantsFetch(now, CHUNKS_MAX)) {
+                partition.fetchDue(now);
                 if (fetch(partition)) {
                     sent++;
                 } else {
                     idleNs = PARK_NS;
                 }
-            } else if (partition.isPausing(now)) {
+            } else if (partition.isBackingOff(now)) {
                 idleNs = PARK_NS;
+            } else if (partition.isFetchTopicGone()) {
+                context.metadata().markInUse();
+                partition.fetchTopicGone(context.metadata().isGone(partition.topic()));
             }
         }
         return sent;
@@ -87,34 +110,44 @@ final class Fetcher {
         return idleNs;
     }
 
+    private void warnIfStalled() {
+        if (!Deadlines.passed(nowNs, warnAtNs)) {
+            return;
+        }
+        final List<AssignedPartition> stalled = partitions.stream()
+                .filter(partition ->
+                        partition.fetchStalledNs(nowNs, maxWaitNs) >= Math.min(STALLED_NS, context.requestTimeoutNs()))
+                .toList();
+        if (!stalled.isEmpty()) {
+            warnAtNs = Deadlines.after(nowNs, WARN_NS);
+            final AssignedPartition first = stalled.get(0);
+            LOG.warn(
+                    "the consumer cannot read and keeps trying: topic={}, partition={}, stalledPartitions={},"
+                            + " stalledMs={}, lastFailure={}; check that brokers are running and reachable{}",
+                    first.topic(),
+                    first.partition(),
+                    stalled.size(),
+                    TimeUnit.NANOSECONDS.toMillis(first.fetchStalledNs(nowNs, 0)),
+                    first.wantsCommittedOffset() ? "the committed offset is not available" : lastFailure,
+                    context.agent().cluster().warning());
+            lastFailure = NO_REPLY;
+        }
+    }
+
     private boolean fetch(AssignedPartition partition) {
         final LeaderRoute route = partition.fetchRoute();
         final BrokerConnection connection =
                 route.find(context.metadata().view(), context.connections(), partition.topic(), partition.partition());
         final UUID topicId = route.topicId();
-        if (context.metadata().isGone(partition.topic())) {
-            context.metadata().refresh();
-            stop(
-                    partition,
-                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic() + ", partition="
-                            + partition.partition() + ", position=" + partition.fetchOffset()));
-            return false;
-        }
-        if (topicId != null && !partition.isSameTopic(topicId)) {
-            stop(
-                    partition,
-                    new OffsetOutOfRangeException(
-                            "the topic was deleted and recreated: topic=" + partition.topic() + ", partition="
-                                    + partition.partition() + ", position=" + partition.fetchOffset()
-                                    + "; seek to the beginning to read the new one",
-                            partition.topic(),
-                            partition.partition(),
-                            -1,
-                            -1));
+        if (!checkPosition(partition, topicId)) {
             return false;
         }
         if (connection == null || topicId == null || !connection.readyOrConnect(nowNs)) {
+            lastFailure = connection == null ? "no leader" : connection.lastFailure();
             context.metadata().refresh();
+            return false;
+        }
+        if (partition.wantsCommittedOffset()) {
             return false;
         }
         if (!connection.isWritable()) {
@@ -139,10 +172,10 @@ final class Fetcher {
                     .leaderEpoch(route.leaderEpoch())
                     .fetchOffset(partition.fetchOffset())
                     .maxBytes(config.fetchMaxBytes())
-                    .maxWaitMs((int) config.fetchMaxWait().toMillis())
+                    .maxWaitMs((int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
                     .lastFetchedEpoch(partition.fetchedEpochs().last());
         }
-        final long waitNs = context.requestTimeoutNs() + Deadlines.durationNs(config.fetchMaxWait());
+        final long waitNs = context.requestTimeoutNs() + maxWaitNs;
         connection.request(
                 correlationId,
                 writer,
@@ -152,14 +185,61 @@ final class Fetcher {
         return true;
     }
 
+    /** Stops the partition and returns false if it has no position in the current topic. */
+    private boolean checkPosition(AssignedPartition partition, @Nullable UUID topicId) {
+        if (context.metadata().isGone(partition.topic())) {
+            context.metadata().refresh();
+            stop(
+                    partition,
+                    new UnknownTopicException("the topic no longer exists: topic=" + partition.topic() + ", partition="
+                            + partition.partition() + ", position=" + partition.fetchOffset()));
+            partition.fetchTopicGone(true);
+            return false;
+        }
+        if (topicId != null && !partition.isSameTopic(topicId)) {
+            stop(
+                    partition,
+                    new OffsetOutOfRangeException(
+                            "the topic was deleted and recreated: topic=" + partition.topic() + ", partition="
+                                    + partition.partition() + ", position=" + partition.fetchOffset()
+                                    + "; seek to the beginning to read the new one",
+                            partition.topic(),
+                            partition.partition(),
+                            -1,
+                            -1));
+            return false;
+        }
+        if (partition.fetchOffset() == AssignedPartition.NO_POSITION) {
+            stop(
+                    partition,
+                    new OffsetOutOfRangeException(
+                            "no committed offset to start at: topic=" + partition.topic() + ", partition="
+                                    + partition.partition() + ", autoOffsetReset=NONE; seek to continue",
+                            partition.topic(),
+                            partition.partition(),
+                            -1,
+                            -1));
+            return false;
+        }
+        return true;
+    }
+
+    /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
+    void startAt(AssignedPartition partition, long offset, int epoch) {
+        partition.fetchedEpochs().add(epoch, offset);
+        partition.fetchResolved(offset);
+        chunks.signal();
+    }
+
     private void onOffsets(AssignedPartition partition, Frame frame) {
         final OffsetsReplyDecoder reply =
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
-            partition.fetchResolved(
-                    partition.fetchOffset() == AssignedPartition.END ? reply.endOffset() : reply.logStartOffset());
-            chunks.signal();
+            startAt(
+                    partition,
+                    partition.fetchOffset() == AssignedPartition.END ? reply.endOffset() : reply.logStartOffset(),
+                    FetchedEpochs.NO_EPOCH);
         } else {
             onError(partition, code, code.text());
         }
@@ -245,10 +325,11 @@ final class Fetcher {
                 endOffset);
     }
 
-    private void onError(AssignedPartition partition, ErrorCode code, String text) {
+    void onError(AssignedPartition partition, ErrorCode code, String text) {
         // INTERNAL comes from a failed lane, whose partitions move to other brokers.
         if (code.retriable() || code == ErrorCode.INTERNAL) {
             context.metadata().refresh();
+            lastFailure = code + ": " + text;
             partition.fetchLater(Deadlines.after(nowNs, RETRY_PAUSE_NS));
         } else {
             stop(
@@ -295,7 +376,7 @@ final class Fetcher {
 
         @Override
         public long expectedWaitNs() {
-            return resolve ? 0 : Math.min(EXPECTED_WAIT_MAX_NS, Deadlines.durationNs(config.fetchMaxWait()));
+            return resolve ? 0 : Math.min(EXPECTED_WAIT_MAX_NS, maxWaitNs);
         }
 
         @Override

@@ -126,6 +126,7 @@ public final class TidemarkClient implements Client {
         if (agent.isOwnThread()) {
             throw new IllegalStateException("the client was closed from a callback: it would deadlock");
         }
+        agent.closeConsumers();
         thread.stop();
     }
 

@@ -475,6 +475,9 @@ final class FakeCluster implements AutoCloseable {
                     .code((partition == null ? ErrorCode.UNKNOWN_TOPIC : ErrorCode.NONE).code())
                     .logStartOffset(partition == null ? -1 : partition.logStart)
                     .endOffset(partition == null ? -1 : partition.end)
+                    .foundOffset(-1)
+                    .foundTimestamp(-1)
+                    .foundEpoch(-1)
                     .leaderEpoch(partition == null ? -1 : partition.leaderEpoch);
             connection.send(writer.buffer(), 0, writer.length());
         }

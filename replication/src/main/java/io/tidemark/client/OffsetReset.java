@@ -1,0 +1,17 @@
+package io.tidemark.client;
+
+/**
+ * Where a consumer reads when a partition has no committed offset, or its position is outside the log.
+ * {@link #EARLIEST} and {@link #LATEST} also replace {@link RecordsLostException} with a warning, and continue at the
+ * first lost offset.
+ */
+public enum OffsetReset {
+    /** Starts at the beginning. A position outside the log throws {@link OffsetOutOfRangeException}. */
+    DEFAULT,
+    /** Starts at the beginning, and continues there with a warning when the position is outside the log. */
+    EARLIEST,
+    /** Starts at the end, and continues there with a warning when the position is outside the log. */
+    LATEST,
+    /** Throws {@link OffsetOutOfRangeException} in both cases, until the application seeks. */
+    NONE
+}

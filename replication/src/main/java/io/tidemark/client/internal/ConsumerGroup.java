@@ -1,0 +1,309 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.CommitFailedException;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Membership;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The subscription and commits of a consumer that has a group id. Never blocks, so the simulator can run it. Consumer
+ * thread only, except where noted.
+ */
+final class ConsumerGroup {
+    private static final Logger LOG = LoggerFactory.getLogger(ConsumerGroup.class);
+    private static final int METADATA_BYTES_MAX = 4096;
+
+    private final ConsumerConfig config;
+    private final ClientAgent.Context context;
+    private final Assignment assignment;
+    private final Fetcher fetcher;
+    private final GroupRequests requests;
+    private final GroupMember member;
+    private final CommittedPositions positions;
+    private Set<String> topics = Set.of();
+    private ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {};
+    /** The generation in which the current assignment was received. It fences the commits of its positions. */
+    private Membership membership = Membership.NONE;
+
+    private Set<TopicPartition> pausedBeforeRebalance = Set.of();
+    private int join;
+    private boolean mustJoin;
+    private boolean releasing;
+    private long autoCommitAtNs;
+
+    ConsumerGroup(
+            ConsumerConfig config,
+            ClientAgent.Context context,
+            Assignment assignment,
+            Fetcher fetcher,
+            ChunkQueue chunks) {
+        this.config = config;
+        this.context = context;
+        this.assignment = assignment;
+        this.fetcher = fetcher;
+        this.requests = new GroupRequests(Objects.requireNonNull(config.groupId()), context);
+        this.member = new GroupMember(config, context, requests, chunks);
+        this.positions = new CommittedPositions(requests, fetcher, context.metadata(), config.autoOffsetReset());
+        this.autoCommitAtNs = context.clock().nanoTime();
+    }
+
+    Set<String> topics() {
+        return topics;
+    }
+
+    void subscribe(Set<String> names, ConsumerRebalanceListener newListener) {
+        if (topics.isEmpty() && !assignment.names().isEmpty()) {
+            throw new IllegalStateException("the consumer has manually assigned partitions; call unsubscribe first");
+        }
+        mustJoin |= !names.equals(topics);
+        topics = names;
+        listener = newListener;
+    }
+
+    void unsubscribe() {
+        try {
+            release();
+        } finally {
+            topics = Set.of();
+            pausedBeforeRebalance = Set.of();
+            mustJoin = false;
+            join++;
+            context.agent().execute(member::leave);
+        }
+    }
+
+    /** Applies changes of the membership and commits if that is due. Returns how long the poll may wait. */
+    long poll(long nowNs) {
+        member.polledAt(nowNs);
+        for (GroupMember.Event event = member.nextEvent(); event != null; event = member.nextEvent()) {
+            if (event.join() == join) {
+                apply(event);
+            }
+        }
+        if (mustJoin) {
+            release();
+            joinAgain();
+        }
+        if (!config.enableAutoCommit()) {
+            return Deadlines.FOREVER_NS;
+        }
+        if (Deadlines.passed(nowNs, autoCommitAtNs)) {
+            autoCommitAtNs = Deadlines.after(nowNs, Deadlines.durationNs(config.autoCommitInterval()));
+            autoCommit();
+        }
+        return Deadlines.left(nowNs, autoCommitAtNs);
+    }
+
+    /** See {@link GroupMember#polledAt}. */
+    void polledAt(long timeNs) {
+        member.polledAt(timeNs);
+    }
+
+    private void joinAgain() {
+        mustJoin = false;
+        final int number = ++join;
+        final Set<String> subscribed = topics;
+        // The listener may have unsubscribed.
+        if (!subscribed.isEmpty()) {
+            context.agent().execute(() -> member.join(number, subscribed));
+        }
+    }
+
+    private void apply(GroupMember.Event event) {
+        if (event instanceof GroupMember.Assigned assigned) {
+            membership = assigned.member();
+            assignment.replace(assigned.partitions());
+            assignment.names().forEach(name -> assignment.get(name).pause(pausedBeforeRebalance.contains(name)));
+            pausedBeforeRebalance = Set.of();
+            listener.onPartitionsAssigned(assignment.names());
+            return;
+        }
+        mustJoin = true;
+        if (event instanceof GroupMember.Lost lost) {
+            release(true);
+            if (lost.failure() != null) {
+                throw lost.failure();
+            }
+        }
+    }
+
+    /** Tells the listener, commits if that is automatic, and clears the assignment. */
+    void release() {
+        release(member.hasPendingLoss(join));
+    }
+
+    private void release(boolean lost) {
+        final Set<TopicPartition> owned = assignment.names();
+        if (releasing || owned.isEmpty()) {
+            return;
+        }
+        releasing = true;
+        try {
+            if (lost) {
+                listener.onPartitionsLost(owned);
+            } else {
+                // First, so that it cannot overwrite what the listener commits.
+                autoCommit();
+                if (!topics.isEmpty()) {
+                    listener.onPartitionsRevoked(owned);
+                }
+            }
+        } finally {
+            releasing = false;
+            pausedBeforeRebalance = assignment.paused();
+            assignment.replace(List.of());
+        }
+    }
+
+    /** Commits the positions, if automatic commits are enabled. */
+    void autoCommit() {
+        if (config.enableAutoCommit()) {
+            final var unused = commit(assignment.positions()).whenComplete((offsets, failure) -> {
+                if (failure != null) {
+                    LOG.warn("an automatic commit failed, so records may be read again: {}", failure.getMessage());
+                }
+            });
+        }
+    }
+
+    /** Takes ownership of the map. */
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        checkSizes(offsets);
+        if (offsets.isEmpty()) {
+            return CompletableFuture.completedFuture(offsets);
+        }
+        if (!topics.isEmpty() && !assignment.names().containsAll(offsets.keySet())) {
+            return CompletableFuture.failedFuture(new CommitFailedException(
+                    ErrorCode.ILLEGAL_GENERATION,
+                    "a member can commit only its own partitions: group=" + requests.group() + ", partitions="
+                            + offsets.keySet() + ", assigned=" + assignment.names(),
+                    false));
+        }
+        final Membership sender = topics.isEmpty() ? Membership.NONE : membership;
+        return request(
+                () -> new GroupRequest.Commit(requests.group(), sender, withTopicIds(offsets)), reply -> offsets);
+    }
+
+    private static void checkSizes(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        if (offsets.size() > GroupCodec.ELEMENTS_MAX) {
+            throw new IllegalArgumentException(
+                    "too many offsets in one commit: count=" + offsets.size() + ", max=" + GroupCodec.ELEMENTS_MAX);
+        }
+        offsets.forEach((name, offset) -> {
+            final int bytes = offset.metadata().getBytes(StandardCharsets.UTF_8).length;
+            if (bytes > METADATA_BYTES_MAX) {
+                throw new TidemarkException(
+                        ErrorCode.OFFSET_METADATA_TOO_LARGE,
+                        "offset metadata is too large: partition=" + name + ", bytes=" + bytes + ", max="
+                                + METADATA_BYTES_MAX,
+                        null);
+            }
+        });
+    }
+
+    /** Prefers the id of the topic that was read, so that a recreated one inherits no position. Client thread only. */
+    private List<GroupOffset> withTopicIds(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        final Map<TopicPartition, UUID> read = new HashMap<>();
+        for (AssignedPartition partition : fetcher.partitions()) {
+            if (partition.fetchTopicId() != null) {
+                read.put(new TopicPartition(partition.topic(), partition.partition()), partition.fetchTopicId());
+            }
+        }
+        final List<GroupOffset> result = new ArrayList<>();
+        offsets.forEach((name, at) -> {
+            final TopicDescription topic = context.metadata().view().topic(name.topic());
+            if (topic == null) {
+                throw new UnknownTopicException("cannot commit for an unknown topic: topic=" + name.topic());
+            }
+            final UUID id = read.getOrDefault(name, topic.topicId());
+            result.add(
+                    new GroupOffset(name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata()));
+        });
+        return result;
+    }
+
+    /** Reads the group's offsets for the topics that the client knows. */
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> committed() {
+        return request(
+                () -> new GroupRequest.FetchOffsets(requests.group()),
+                reply -> GroupRequests.currentOffsets(reply, context.metadata().view()));
+    }
+
+    /** Both functions run on the client thread. */
+    private <T> CompletableFuture<T> request(Supplier<GroupRequest> request, Function<GroupReply, T> resultOf) {
+        final CompletableFuture<T> result = new CompletableFuture<>();
+        context.agent().execute(() -> {
+            try {
+                requests.enqueue(request.get(), (reply, failure) -> {
+                    if (failure == null) {
+                        result.complete(resultOf.apply(reply));
+                    } else {
+                        result.completeExceptionally(failure);
+                    }
+                });
+            } catch (TidemarkException e) {
+                result.completeExceptionally(e);
+            }
+        });
+        return result;
+    }
+
+    /** Also drives the fetcher, and returns its number of requests. Client thread only. */
+    int tick(long nowNs) {
+        requests.finishCall();
+        member.tick(nowNs);
+        // After the member, so that a deleted topic causes a rebalance before it causes a failure.
+        final int sent = fetcher.tick(nowNs);
+        positions.tick();
+        requests.startCall();
+        return sent;
+    }
+
+    /** Returns how long the client thread may park. */
+    long idleNs() {
+        return member.idleNs();
+    }
+
+    /** A static member does not leave, so that it can restart without a rebalance. Client thread only. */
+    void beginClose() {
+        if (config.groupInstanceId() == null) {
+            member.leave();
+        } else {
+            member.stop();
+        }
+    }
+
+    /** Client thread only. */
+    boolean isIdle() {
+        return requests.isIdle();
+    }
+
+    /** Client thread only. */
+    void end(TidemarkException reason) {
+        member.stop();
+        requests.failAll(reason);
+    }
+}

@@ -1,0 +1,170 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.CommitFailedException;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one consumer's requests to its coordinator. Commits, offset reads and leaves go one at a time, because retries
+ * could reorder them. Client thread only.
+ */
+final class GroupRequests {
+    /** Receives the outcome of a queued request. The failure is null if the reply's code is NONE. */
+    interface Callback {
+        void onDone(GroupReply reply, @Nullable TidemarkException failure);
+    }
+
+    private record Queued(GroupRequest request, List<Callback> callbacks) {
+        void finish(GroupReply reply, @Nullable TidemarkException failure) {
+            callbacks.forEach(callback -> callback.onDone(reply, failure));
+        }
+    }
+
+    private record OffsetKey(UUID topicId, int partition) {}
+
+    private final String group;
+    private final ClientAgent.Context context;
+    private final CoordinatorRoute route;
+    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    /** The call for the head of the queue. */
+    private @Nullable GroupCall call;
+
+    private @Nullable TidemarkException ended;
+
+    GroupRequests(String group, ClientAgent.Context context) {
+        this.group = group;
+        this.context = context;
+        this.route = new CoordinatorRoute(context);
+    }
+
+    String group() {
+        return group;
+    }
+
+    /** Starts a request outside the queue. The coordinator may hold it for {@code waitNs}. */
+    GroupCall start(GroupRequest request, long waitNs) {
+        final long deadlineNs = Deadlines.after(context.clock().nanoTime(), context.requestTimeoutNs() + waitNs);
+        return context.calls().add(new GroupCall(request, route, deadlineNs));
+    }
+
+    void enqueue(GroupRequest request, Callback callback) {
+        if (ended != null) {
+            callback.onDone(GroupReply.of(ended.reason(), ""), ended);
+            return;
+        }
+        final Queued last = queue.size() > 1 ? queue.getLast() : null;
+        if (last != null
+                && last.request instanceof GroupRequest.Commit earlier
+                && request instanceof GroupRequest.Commit later
+                && earlier.member().equals(later.member())
+                && earlier.offsets().size() + later.offsets().size() <= GroupCodec.ELEMENTS_MAX) {
+            // Merging keeps the queue short when commits are made faster than they are replicated.
+            queue.removeLast();
+            queue.add(new Queued(merge(earlier, later), last.callbacks));
+        } else {
+            queue.add(new Queued(request, new ArrayList<>()));
+        }
+        queue.getLast().callbacks.add(callback);
+    }
+
+    private GroupRequest merge(GroupRequest.Commit earlier, GroupRequest.Commit later) {
+        final Map<OffsetKey, GroupOffset> merged = new LinkedHashMap<>();
+        for (GroupRequest.Commit commit : List.of(earlier, later)) {
+            commit.offsets().forEach(offset -> merged.put(new OffsetKey(offset.topicId(), offset.partition()), offset));
+        }
+        return new GroupRequest.Commit(group, later.member(), List.copyOf(merged.values()));
+    }
+
+    boolean isIdle() {
+        return queue.isEmpty();
+    }
+
+    void finishCall() {
+        if (call != null && call.result().isDone()) {
+            finish(queue.remove(), call);
+            call = null;
+        }
+    }
+
+    void startCall() {
+        if (call == null && !queue.isEmpty()) {
+            call = start(queue.getFirst().request, 0);
+        }
+    }
+
+    private void finish(Queued queued, GroupCall done) {
+        final GroupReply reply = replyOf(done.result());
+        final ErrorCode code = reply.code();
+        if (code == ErrorCode.NONE) {
+            queued.finish(reply, null);
+        } else if (queued.request instanceof GroupRequest.Commit) {
+            final String text = "the commit failed: " + describe(reply);
+            queued.finish(
+                    reply,
+                    switch (code) {
+                        case UNKNOWN_MEMBER_ID,
+                                ILLEGAL_GENERATION,
+                                REBALANCE_IN_PROGRESS,
+                                FENCED_INSTANCE_ID,
+                                NON_EMPTY_GROUP ->
+                            new CommitFailedException(
+                                    code,
+                                    text + "; only current members can commit for an active group",
+                                    done.wasRetried());
+                        default -> new TidemarkException(code, text, null, code.retriable() || done.wasRetried());
+                    });
+        } else {
+            queued.finish(reply, new TidemarkException(code, "a group request failed: " + describe(reply), null));
+        }
+    }
+
+    String describe(GroupReply reply) {
+        return "group=" + group + ", code=" + reply.code() + ", text="
+                + (reply.message().isEmpty() ? reply.code().text() : reply.message());
+    }
+
+    /** Returns the reply of a completed request, with a failure turned into its code and message. */
+    static GroupReply replyOf(CompletableFuture<GroupReply> result) {
+        return result.exceptionally(failure -> GroupReply.of(
+                        failure instanceof TidemarkException known ? known.reason() : ErrorCode.INTERNAL,
+                        String.valueOf(failure.getMessage())))
+                .join();
+    }
+
+    /** Returns the reply's offsets, without those of earlier topics of the same name. */
+    static Map<TopicPartition, OffsetAndMetadata> currentOffsets(GroupReply reply, MetadataSnapshot view) {
+        final Map<TopicPartition, OffsetAndMetadata> offsets = new LinkedHashMap<>();
+        for (GroupOffset at : reply.offsets()) {
+            final TopicDescription topic = view.topic(at.topic());
+            if (topic != null && topic.topicId().equals(at.topicId()) && at.partition() >= 0 && at.offset() >= 0) {
+                offsets.put(
+                        new TopicPartition(at.topic(), at.partition()),
+                        new OffsetAndMetadata(at.offset(), Math.max(-1, at.leaderEpoch()), at.metadata()));
+            }
+        }
+        return offsets;
+    }
+
+    void failAll(TidemarkException reason) {
+        ended = reason;
+        call = null;
+        while (!queue.isEmpty()) {
+            queue.remove().finish(GroupReply.of(reason.reason(), ""), reason.withUnknownOutcome());
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.OffsetAndTimestamp;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.OffsetsReplyDecoder;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Asks a partition's leader for the bounds of its log, and optionally for the first record at or after a time. */
+final class OffsetsCall extends Call<OffsetsCall.Offsets> {
+    static final long NO_TIMESTAMP = -1;
+
+    /** {@code found} is null if no time was given, or all committed records are older. */
+    record Offsets(long start, long end, @Nullable OffsetAndTimestamp found) {}
+
+    private final TopicPartition name;
+    private final long timestamp;
+    private final Metadata metadata;
+    private final LeaderRoute route = LeaderRoute.forReads();
+
+    OffsetsCall(TopicPartition name, long timestamp, Metadata metadata, long deadlineNs) {
+        super("offset lookup for " + name, deadlineNs);
+        this.name = name;
+        this.timestamp = timestamp;
+        this.metadata = metadata;
+    }
+
+    @Override
+    @Nullable
+    BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
+        final BrokerConnection leader = route.find(view, connections, name.topic(), name.partition());
+        if (leader == null || !leader.isReady()) {
+            metadata.refresh();
+        }
+        return leader;
+    }
+
+    @Override
+    int sinceVersion() {
+        return timestamp == NO_TIMESTAMP ? 0 : 1;
+    }
+
+    @Override
+    public boolean hasMovedFrom(HostPort address) {
+        return metadata.isLedElsewhere(name.topic(), name.partition(), address);
+    }
+
+    @Override
+    void encode(MessageWriter writer, long correlationId) {
+        final UUID topicId = Objects.requireNonNull(route.topicId());
+        writer.offsetsRequest()
+                .correlationId(correlationId)
+                .topicIdHigh(topicId.getMostSignificantBits())
+                .topicIdLow(topicId.getLeastSignificantBits())
+                .partition(name.partition())
+                .leaderEpoch(route.leaderEpoch())
+                .findTimestamp(timestamp);
+    }
+
+    @Override
+    void decode(MessageReader messages, Frame frame) {
+        final OffsetsReplyDecoder reply =
+                messages.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        final ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.NONE) {
+            complete(new Offsets(
+                    reply.logStartOffset(),
+                    reply.endOffset(),
+                    reply.foundOffset() < 0
+                            ? null
+                            : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp())));
+        } else if (code.retriable() || code == ErrorCode.INTERNAL) {
+            metadata.refresh();
+            retry(code, code + ": " + code.text());
+        } else {
+            fail(new TidemarkException(
+                    code, "cannot look up offsets: partition=" + name + ", cause=" + code.text(), null));
+        }
+    }
+}
