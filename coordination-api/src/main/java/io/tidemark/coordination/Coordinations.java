@@ -3,6 +3,7 @@ package io.tidemark.coordination;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
@@ -45,6 +46,7 @@ public final class Coordinations {
      *     its scheme
      */
     public static Coordination open(URI uri, CoordinationConfig config) {
+        Objects.requireNonNull(config, "config");
         String scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
         Set<String> known = new TreeSet<>();
         for (CoordinationProvider provider : ServiceLoader.load(CoordinationProvider.class, loader())) {

@@ -89,6 +89,8 @@ public final class LeaderElection {
      * @param ids supplies a unique id for each candidate of a queue
      */
     public LeaderElection with(Executor executor, Supplier<UUID> ids) {
+        Objects.requireNonNull(executor, "executor");
+        Objects.requireNonNull(ids, "ids");
         return new LeaderElection(coordination, mode, key, termKey, executor, ids);
     }
 
@@ -108,6 +110,8 @@ public final class LeaderElection {
      *     Cancelling it ({@code toCompletableFuture().cancel(true)}) withdraws the candidate
      */
     public CompletionStage<Leadership> campaign(Session session, byte[] info) {
+        Objects.requireNonNull(session, "session");
+        Objects.requireNonNull(info, "info");
         Candidacy candidacy = new Candidacy(coordination, session, info, key, termKey, retryExecutor);
         Campaign campaign = mode == Mode.BY_NAME
                 ? new NameCampaign(candidacy)

@@ -51,7 +51,7 @@ public interface Session extends AutoCloseable {
      * send time of the last confirmed renewal plus the TTL, on the monotonic clock, so a suspended session can be
      * valid. Once false for a zero margin, the result stays false. Cheap; never blocks.
      *
-     * @param margin the required remaining time, not negative
+     * @param margin the required remaining time; a negative one counts as zero
      */
     boolean isValid(Duration margin);
 

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -86,11 +87,15 @@ final class LocalCoordination implements Coordination {
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
+        Objects.requireNonNull(key, "key");
+        Objects.requireNonNull(mode, "mode");
         return call("get key=" + key, false, after -> store.state().get(key));
     }
 
     @Override
     public CompletionStage<Listing> list(Key dir, ReadMode mode) {
+        Objects.requireNonNull(dir, "dir");
+        Objects.requireNonNull(mode, "mode");
         return call("list dir=" + dir, false, after -> store.state().list(dir));
     }
 

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -94,6 +95,7 @@ public final class LocalStore implements AutoCloseable {
      * @param nanoClock nanoseconds from an arbitrary origin; call {@link #tick} after advancing it
      */
     public static LocalStore create(LongSupplier nanoClock) {
+        Objects.requireNonNull(nanoClock, "nanoClock");
         return new LocalStore(nanoClock, false);
     }
 
@@ -122,6 +124,7 @@ public final class LocalStore implements AutoCloseable {
      * @throws IllegalStateException if the store is closed
      */
     public Coordination connect(CoordinationConfig config) {
+        Objects.requireNonNull(config, "config");
         return connect(config, () -> {});
     }
 

@@ -5,11 +5,13 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.SessionListener;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
@@ -75,7 +77,7 @@ public abstract class BackendSession implements Session {
 
     @Override
     public final boolean isValid(Duration margin) {
-        return !state.isFinal() && remainingNs() > margin.toNanos();
+        return !state.isFinal() && remainingNs() > Math.max(0, TimeUnit.NANOSECONDS.convert(margin));
     }
 
     /** Returns the nanoseconds until the local deadline; not positive once it has passed. */
@@ -85,6 +87,7 @@ public abstract class BackendSession implements Session {
 
     @Override
     public final void addListener(SessionListener listener) {
+        Objects.requireNonNull(listener, "listener");
         synchronized (transition) {
             State current = state;
             callbacks.enqueue(() -> listener.onState(this, current));

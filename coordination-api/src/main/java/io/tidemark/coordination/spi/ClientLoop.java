@@ -43,7 +43,7 @@ public final class ClientLoop implements Executor {
 
     /** Schedules a task to run after a delay. */
     public Timer schedule(Duration delay, Runnable task) {
-        return scheduleNs(delay.toNanos(), task);
+        return scheduleNs(TimeUnit.NANOSECONDS.convert(delay), task);
     }
 
     /** Schedules a task to run after a delay in nanoseconds, or as soon as possible if the delay is not positive. */

@@ -32,7 +32,7 @@ public final class SystemSeam {
 
     /** Returns an executor that delays each task, using the JDK's shared scheduler. */
     public static Executor delayedExecutor(Duration pause) {
-        return CompletableFuture.delayedExecutor(pause.toNanos(), TimeUnit.NANOSECONDS);
+        return CompletableFuture.delayedExecutor(TimeUnit.NANOSECONDS.convert(pause), TimeUnit.NANOSECONDS);
     }
 
     /** Returns a supplier of random UUIDs. */

@@ -31,7 +31,7 @@ public final class Uninterruptibly {
      */
     public static boolean await(Duration timeout, Wait wait) {
         LongSupplier clock = SystemSeam.nanoClock();
-        long deadlineNs = clock.getAsLong() + timeout.toNanos();
+        long deadlineNs = clock.getAsLong() + Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
         boolean isInterrupted = Thread.interrupted();
         try {
             while (true) {

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.Condition;
@@ -73,8 +74,8 @@ public final class WatchFeed implements Watch {
             CoordinationConfig config,
             CallbackExecutor callbacks,
             Consumer<WatchFeed> onClose) {
-        this.dir = dir;
-        this.listener = listener;
+        this.dir = Objects.requireNonNull(dir, "dir");
+        this.listener = Objects.requireNonNull(listener, "listener");
         this.callbacks = callbacks;
         this.errorHandler = config.callbackErrorHandler();
         this.closeTimeout = config.operationTimeout();

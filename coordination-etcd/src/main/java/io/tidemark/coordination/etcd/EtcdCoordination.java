@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -117,6 +118,8 @@ final class EtcdCoordination implements Coordination {
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
+        Objects.requireNonNull(key, "key");
+        Objects.requireNonNull(mode, "mode");
         limits().check(key);
         EtcdCall<Optional<Entry>> call = startCall("get key=" + key, /* write= */ false);
         onLoop(call, () -> reads.get(call, key, mode));
@@ -125,6 +128,8 @@ final class EtcdCoordination implements Coordination {
 
     @Override
     public CompletionStage<Listing> list(Key dir, ReadMode mode) {
+        Objects.requireNonNull(dir, "dir");
+        Objects.requireNonNull(mode, "mode");
         limits().check(dir);
         EtcdCall<Listing> call = startCall("list dir=" + dir, /* write= */ false);
         onLoop(call, () -> reads.list(call, dir, mode));

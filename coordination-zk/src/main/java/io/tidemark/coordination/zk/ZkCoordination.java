@@ -20,6 +20,7 @@ import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -79,6 +80,8 @@ final class ZkCoordination implements Coordination {
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
+        Objects.requireNonNull(key, "key");
+        Objects.requireNonNull(mode, "mode");
         limits().check(key);
         ZkCall<Optional<Entry>> call = ZkCall.start(context.calls(), "get key=" + key);
         context.loop().execute(() -> reads.get(call, key, mode));
@@ -87,6 +90,8 @@ final class ZkCoordination implements Coordination {
 
     @Override
     public CompletionStage<Listing> list(Key dir, ReadMode mode) {
+        Objects.requireNonNull(dir, "dir");
+        Objects.requireNonNull(mode, "mode");
         limits().check(dir);
         ZkCall<Listing> call = ZkCall.start(context.calls(), "list dir=" + dir);
         context.loop().execute(() -> reads.list(call, dir, mode));
