@@ -8,6 +8,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordDescriptor;
 import io.tidemark.log.format.Varint;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,9 @@ public final class BatchBuilder {
                     "memory for batches must be direct and large enough for a header: capacityBytes="
                             + memory.capacity() + ", direct=" + memory.isDirect() + ", least="
                             + BatchDescriptor.HEADER_LENGTH);
+        }
+        if (memory.isReadOnly()) {
+            throw new IllegalArgumentException("memory for batches is read-only; pass a writable buffer");
         }
         final ByteBuffer whole = memory.duplicate();
         whole.clear();
@@ -220,6 +224,11 @@ public final class BatchBuilder {
      */
     public void append(
             long timestamp, DirectBuffer source, int keyIndex, int keyLength, int valueIndex, int valueLength) {
+        Objects.requireNonNull(source, "source");
+        if (keyLength < -1 || valueLength < -1) {
+            throw new IllegalArgumentException("length is below -1: keyLength=" + keyLength + ", valueLength="
+                    + valueLength + "; use -1 for null");
+        }
         int at = beginRecord(timestamp, keyLength, valueLength, null);
         at = putField(at, source, keyIndex, keyLength);
         at = putField(at, source, valueIndex, valueLength);

@@ -10,12 +10,14 @@ import io.tidemark.log.core.LogState;
 import io.tidemark.log.core.LogTruncation;
 import io.tidemark.log.core.RecordAppender;
 import io.tidemark.log.core.WriterGuard;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * LogStore}, or a standalone one from {@link #open}.
  *
  * <p><b>Threading.</b> Only the owner thread may append, start epochs and truncate. The first thread to do so is the
- * owner until it calls {@link #releaseOwnership()}. Other methods are thread-safe. An append is visible to every read
+ * owner until it calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has no
+ * owner, so any thread may call these methods. Other methods are thread-safe. An append is visible to every read
  * that starts after it. To delete old records and close files, maintenance sometimes needs the owner to roll or unmap
  * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
  * when {@link #hasOwnerWork()} is true.
@@ -51,6 +54,7 @@ public final class Log implements AutoCloseable {
     private final LogMaintenance maintenance;
     private final RecoveryReport report;
     private @Nullable LogRunner own;
+    private @Nullable LogPositions positions;
 
     Log(LogState state, RecoveryReport report, boolean isShared) {
         this.state = state;
@@ -76,13 +80,13 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
     public static Log open(Path dir) {
-        return StandaloneLogRunner.openStandalone(dir, LogConfig.defaults(), true);
+        return openShared(dir, LogConfig.defaults());
     }
 
     /**
      * Opens or creates a standalone log with a single appending thread. The caller must call {@link #maintain()}
      * periodically. Until the log is closed, the directory is locked against other processes and other users in this
-     * JVM.
+     * JVM. For appends from any thread and background maintenance, use {@link #openShared(Path, LogConfig)}.
      *
      * @param dir the data directory, created when it is missing
      * @param config settings
@@ -90,11 +94,52 @@ public final class Log implements AutoCloseable {
      * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
     public static Log open(Path dir, LogConfig config) {
-        return StandaloneLogRunner.openStandalone(dir, config, false);
+        return StandaloneLogRunner.openStandalone(dir, config, LogStoreConfig.defaults(), false);
+    }
+
+    /** Like {@link #open(Path)}, with the given settings: any thread may append, and maintenance is automatic. */
+    public static Log openShared(Path dir, LogConfig config) {
+        return openShared(dir, config, LogStoreConfig.defaults());
+    }
+
+    /** Like {@link #openShared(Path, LogConfig)}, with store settings such as the time between retention checks. */
+    public static Log openShared(Path dir, LogConfig config, LogStoreConfig storeConfig) {
+        return StandaloneLogRunner.openStandalone(dir, config, storeConfig, true);
+    }
+
+    /**
+     * Opens a standalone log for reading, whether or not this or another process has it open for writing.
+     *
+     * @throws StorageException if the directory holds no standalone log or cannot be read
+     */
+    public static ReadOnlyLog openReadOnly(Path dir) {
+        JvmFlags.require();
+        return new ReadOnlyLog(new SystemFileSystem(), dir, SystemNanoClock.INSTANCE);
     }
 
     void own(LogRunner maintenance) {
+        positions = new LogPositions(this, state);
+        lowerPositions();
         own = maintenance;
+    }
+
+    /**
+     * Returns the named, durable reader positions of a standalone log.
+     *
+     * @throws IllegalStateException if the log was opened from a {@link LogStore}
+     */
+    public LogPositions positions() {
+        if (positions == null) {
+            throw new IllegalStateException(
+                    "only a standalone log has positions: log=" + partition() + "; use Log.open");
+        }
+        return positions;
+    }
+
+    private void lowerPositions() {
+        if (positions != null) {
+            positions.lowerToEnd();
+        }
     }
 
     /** Returns the partition that this log stores. */
@@ -322,7 +367,9 @@ public final class Log implements AutoCloseable {
         ownership.enter();
         try {
             appender.settle();
-            return truncation.truncateTo(offset);
+            final long end = truncation.truncateTo(offset);
+            lowerPositions();
+            return end;
         } finally {
             ownership.exit();
         }
@@ -340,6 +387,7 @@ public final class Log implements AutoCloseable {
         try {
             appender.settle();
             truncation.restartAt(offset);
+            lowerPositions();
         } finally {
             ownership.exit();
         }
@@ -581,7 +629,7 @@ public final class Log implements AutoCloseable {
         state.signal().published();
         state.callbacks().closed(this);
         if (alone != null) {
-            alone.closeStore();
+            positions().closeStore(alone);
         }
         if (problem != null) {
             throw problem;

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,27 @@ public final class LogRecord {
         this.key = key;
         this.value = value;
         this.headers = headers;
+    }
+
+    static LogRecord copyOf(RecordCursor cursor) {
+        return new LogRecord(
+                cursor.offset(),
+                cursor.timestamp(),
+                cursor.keyLength() < 0 ? null : cursor.key(),
+                cursor.valueLength() < 0 ? null : cursor.value(),
+                headersOf(cursor));
+    }
+
+    private static List<Header> headersOf(RecordCursor cursor) {
+        if (cursor.headersCount() == 0) {
+            return List.of();
+        }
+        final List<Header> copies = new ArrayList<>();
+        final HeaderCursor headers = cursor.headers();
+        while (headers.next()) {
+            copies.add(new Header(headers.key(), headers.value()));
+        }
+        return List.copyOf(copies);
     }
 
     /** Returns the offset. */

@@ -31,11 +31,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -141,6 +143,11 @@ public final class LogStore implements AutoCloseable {
      */
     public static LogStore open(
             Path dir, LogStoreConfig config, FileSystem fileSystem, EpochClock epochClock, NanoClock nanoClock) {
+        Objects.requireNonNull(dir, "dir");
+        Objects.requireNonNull(config, "config");
+        Objects.requireNonNull(fileSystem, "fileSystem");
+        Objects.requireNonNull(epochClock, "epochClock");
+        Objects.requireNonNull(nanoClock, "nanoClock");
         JvmFlags.require();
         final Closeable lock = StoreLock.take(fileSystem, dir);
         try {
@@ -241,6 +248,10 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
+        Objects.requireNonNull(tp, "tp");
+        Objects.requireNonNull(topicId, "topicId");
+        Objects.requireNonNull(config, "config");
+        Objects.requireNonNull(retentionLimit, "retentionLimit");
         return openLog(tp, topicId, config, new LogUse(retentionLimit, false));
     }
 
@@ -275,6 +286,9 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if the directory cannot be listed
      */
     public int recoverAll(LogConfig config, Executor executor, RecoveryListener listener) {
+        Objects.requireNonNull(config, "config");
+        Objects.requireNonNull(executor, "executor");
+        Objects.requireNonNull(listener, "listener");
         requireOpen();
         final List<TopicPartition> unclean = new ArrayList<>(existing());
         unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
@@ -288,6 +302,7 @@ public final class LogStore implements AutoCloseable {
      * @param listener called by the maintenance thread; may hand the log to its owner, and must not wait for it
      */
     public void onOwnerWork(Consumer<Log> listener) {
+        Objects.requireNonNull(listener, "listener");
         owner.onOwnerWork(listener);
     }
 
@@ -299,6 +314,7 @@ public final class LogStore implements AutoCloseable {
      *     must not block or use the log
      */
     public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
+        Objects.requireNonNull(listener, "listener");
         owner.onDamage(listener);
     }
 
@@ -368,6 +384,7 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if it may not be durable
      */
     public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
+        Objects.requireNonNull(text, "text");
         synchronized (maintenanceLock) {
             requireOpen();
             try {
@@ -388,9 +405,13 @@ public final class LogStore implements AutoCloseable {
      * @param bytes see {@link LogConfig#retentionBytes()}
      */
     public void changeRetention(TopicPartition tp, Duration age, long bytes) {
+        if (age.isNegative() || bytes < 0) {
+            throw new IllegalArgumentException("retention is negative: log=" + tp + ", age=" + age + ", bytes=" + bytes
+                    + "; for no limit use LogConfig.FOREVER and LogConfig.UNLIMITED");
+        }
         final Log log = logs.get(tp);
         if (log != null) {
-            log.maintenance().retentionRules(new RetentionRules(age.toMillis(), bytes));
+            log.maintenance().retentionRules(new RetentionRules(TimeUnit.MILLISECONDS.convert(age), bytes));
         }
     }
 
@@ -450,6 +471,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     private boolean remove(TopicPartition tp, UUID topicId, String suffix) {
+        Objects.requireNonNull(topicId, "topicId");
         requireOpen();
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; wait for that first");

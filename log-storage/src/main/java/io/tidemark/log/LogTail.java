@@ -5,7 +5,9 @@ import io.tidemark.log.segment.LogView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Reads a log sequentially and blocks at its end. Records are returned as copies or passed to a handler in place, as
@@ -66,12 +68,7 @@ public final class LogTail implements AutoCloseable {
 
     LogRecord take() {
         try {
-            final LogRecord record = new LogRecord(
-                    cursor.offset(),
-                    cursor.timestamp(),
-                    cursor.keyLength() < 0 ? null : cursor.key(),
-                    cursor.valueLength() < 0 ? null : cursor.value(),
-                    headers());
+            final LogRecord record = LogRecord.copyOf(cursor);
             position = record.offset() + 1;
             return record;
         } catch (final InternalError e) {
@@ -82,18 +79,6 @@ public final class LogTail implements AutoCloseable {
     private StorageException unreadable(InternalError cause) {
         startAgain();
         return state.unreadable("offset=" + position, cause);
-    }
-
-    private List<LogRecord.Header> headers() {
-        if (cursor.headersCount() == 0) {
-            return List.of();
-        }
-        final List<LogRecord.Header> copies = new ArrayList<>();
-        final HeaderCursor headers = cursor.headers();
-        while (headers.next()) {
-            copies.add(new LogRecord.Header(headers.key(), headers.value()));
-        }
-        return List.copyOf(copies);
     }
 
     /** Copies the available records without waiting. */
@@ -121,6 +106,7 @@ public final class LogTail implements AutoCloseable {
      * @throws StorageException if a read fails or the log is corrupt; the next call retries
      */
     public int poll(RecordHandler handler, int recordsMax, Duration timeout) throws InterruptedException {
+        Objects.requireNonNull(handler, "handler");
         if (recordsMax < 1) {
             throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 1");
         }
@@ -144,7 +130,7 @@ public final class LogTail implements AutoCloseable {
         if (advance()) {
             return true;
         }
-        final long timeoutNs = timeout.toNanos();
+        final long timeoutNs = TimeUnit.NANOSECONDS.convert(timeout);
         final long startNs = state.clock().nanoTime();
         long leftNs = timeoutNs;
         while (leftNs > 0 && state.signal().await(this::hasChanged, state.clock(), leftNs)) {

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.format.Varint;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,7 @@ public final class RecordHeaders {
      * @throws IllegalArgumentException if the headers would take more than {@link #BYTES_MAX}; nothing was added
      */
     public RecordHeaders add(byte[] key, DirectBuffer value, int valueIndex, int valueLength) {
+        Objects.checkFromIndexSize(valueIndex, valueLength, value.capacity());
         int at = begin(key.length, valueLength);
         at = Varint.putInt(bytes, at, key.length);
         bytes.putBytes(at, key);

@@ -161,6 +161,10 @@ class ForeignDataTest {
             final List<Long> visible = List.of(1L, 2L, 6L, 9L);
             for (final long from : new long[] {4, 0, 9, 1, 6, 0}) {
                 assertEquals(visible.stream().filter(offset -> offset >= from).toList(), offsets(log, from));
+                try (ReadOnlyLog reader = Log.openReadOnly(root)) {
+                    assertEquals(
+                            log.read(from, 10).toString(), reader.read(from, 10).toString());
+                }
             }
             TestBatches.appendReplicated(log, new UnsafeBuffer(marker(10, 2, 0).array()));
             assertEquals(List.of(), offsets(log, 9));

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,29 @@ class StandaloneLogRunnerTest {
         log.close();
         try (Log again = Log.open(directory)) {
             assertEquals(1, again.logEndOffset());
+        }
+    }
+
+    @Test
+    void shouldApplyRetentionWhileSeveralThreadsAppend() throws InterruptedException {
+        final LogConfig config = LogConfig.builder()
+                .segmentBytes(4096)
+                .batchBytesMax(4096)
+                .retentionBytes(4096)
+                .build();
+        try (Log log = Log.openShared(
+                directory,
+                config,
+                LogStoreConfig.builder().retentionInterval(Duration.ZERO).build())) {
+            final Runnable appends = () -> IntStream.range(0, 50).forEach(i -> log.append(new byte[100]));
+            final Thread other = new Thread(appends);
+            other.start();
+            appends.run();
+            other.join();
+            while (log.logStartOffset() == 0) {
+                Thread.onSpinWait();
+            }
+            assertEquals(100, log.logEndOffset());
         }
     }
 }

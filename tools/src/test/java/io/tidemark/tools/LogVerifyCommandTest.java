@@ -407,6 +407,18 @@ class LogVerifyCommandTest {
         assertSilent(data);
     }
 
+    @Test
+    void shouldCheckReaderPositions(@TempDir Path standalone) throws IOException {
+        try (Log log = Log.open(standalone)) {
+            log.positions().commit("mailer", log.append(new byte[1]) + 1);
+            log.positions().commit("crc32c", 0);
+        }
+        assertSilent(standalone);
+        Files.copy(standalone.resolve("tidemark.positions"), data.resolve("tidemark.positions"));
+        assertFound("tidemark.positions", "checksum mismatch", replace("mailer=1", "mailer=2"));
+        assertFound("tidemark.positions", "expected=position", file -> seal(file, "version=1\nposition.a=-1\n"));
+    }
+
     // The checksummed file is authoritative; Kafka's must match it after a clean shutdown.
     @Test
     void shouldFindWrongLogStarts() throws IOException {

@@ -33,7 +33,9 @@ public final class RecordAppender {
         builder.reset();
         if (!builder.hasRoomFor(keyLength, valueLength)) {
             final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
-            if (needed > Integer.MAX_VALUE) {
+            // Checked before allocating, because the builder is kept.
+            if (needed > Integer.MAX_VALUE
+                    || (long) keyLength + valueLength > state.config().batchBytesMax()) {
                 throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
                         + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
                         + state.config().batchBytesMax() + "; nothing was stored");

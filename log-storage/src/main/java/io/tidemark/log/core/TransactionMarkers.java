@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Finds the outcome of a Kafka transaction by reading ahead to its producer's next marker. Kafka's {@code .txnindex} is
@@ -28,7 +29,17 @@ public final class TransactionMarkers {
     private long scannedFrom;
     private long scannedTo;
 
-    public synchronized boolean isAborted(Log log, long generation, RecordBatch batch) {
+    /** The batches of a log. */
+    public interface Source {
+        /** Passes on batches from an offset, at least until one matches. Returns false if the log ends first. */
+        boolean scan(long fromOffset, Predicate<RecordBatch> isLast);
+    }
+
+    public boolean isAborted(Log log, long generation, RecordBatch batch) {
+        return isAborted((from, isLast) -> scan(log, from, isLast), generation, batch);
+    }
+
+    public synchronized boolean isAborted(Source log, long generation, RecordBatch batch) {
         final long offset = batch.nextOffset();
         if (generation != scannedGeneration || offset < scannedFrom || offset > scannedTo) {
             markers.clear();
@@ -50,21 +61,29 @@ public final class TransactionMarkers {
     }
 
     /** Scans past the producer's next control batch; returns false if the log ends first. */
-    private boolean scanToMarker(Log log, long producerId) {
+    private boolean scanToMarker(Source log, long producerId) {
+        return log.scan(scannedTo, batch -> {
+            addMarker(batch);
+            scannedTo = Math.max(scannedTo + 1, batch.nextOffset());
+            return batch.isControl() && batch.producerId() == producerId;
+        });
+    }
+
+    private static boolean scan(Log log, long fromOffset, Predicate<RecordBatch> isLast) {
+        long next = fromOffset;
         final RecordBatch batch = new RecordBatch();
         try (LogSlice slice = new LogSlice()) {
-            while (log.read(scannedTo, READ_BYTES, Long.MAX_VALUE, slice)) {
+            while (log.read(next, READ_BYTES, Long.MAX_VALUE, slice)) {
                 final int end = slice.index() + slice.length();
                 for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
                     try {
-                        addMarker(batch.wrap(slice.buffer(), at, end - at));
+                        if (isLast.test(batch.wrap(slice.buffer(), at, end - at))) {
+                            return true;
+                        }
                     } catch (final InvalidBatchException e) {
                         throw Internals.get().errorAt(slice, at, e);
                     }
-                    scannedTo = Math.max(scannedTo + 1, batch.nextOffset());
-                    if (batch.isControl() && batch.producerId() == producerId) {
-                        return true;
-                    }
+                    next = Math.max(next + 1, batch.nextOffset());
                 }
             }
             return false;

@@ -44,7 +44,12 @@ final class ChannelHandle implements FileHandle {
         this.path = path;
         this.mode = mode;
         this.channel = channel;
-        this.fileKey = keyOf(path);
+        try {
+            this.fileKey = keyOf(path);
+        } catch (final IOException e) {
+            channel.close();
+            throw e;
+        }
     }
 
     private static @Nullable Object keyOf(Path path) throws IOException {

@@ -18,10 +18,22 @@ public final class SealedOffsets {
     private final OffsetCheckpoint kafkas;
     private @Nullable IOException failure;
 
-    public SealedOffsets(FileSystem fileSystem, Path directory, String ours, String kafkas) {
+    private SealedOffsets(FileSystem fileSystem, Path directory, String ours, String kafkas) {
         this.fileSystem = fileSystem;
         this.ours = directory.resolve(ours);
         this.kafkas = new OffsetCheckpoint(fileSystem, directory.resolve(kafkas));
+    }
+
+    public static SealedOffsets logStarts(FileSystem fileSystem, Path directory) {
+        return new SealedOffsets(fileSystem, directory, "tidemark.log-starts", "log-start-offset-checkpoint");
+    }
+
+    public static SealedOffsets recoveryPoints(FileSystem fileSystem, Path directory) {
+        return new SealedOffsets(fileSystem, directory, "tidemark.recovery-points", "recovery-point-offset-checkpoint");
+    }
+
+    public Path path() {
+        return ours;
     }
 
     /** Reads the checksummed file; returns null if it is missing or corrupt. */

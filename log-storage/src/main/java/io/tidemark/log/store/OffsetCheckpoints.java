@@ -51,11 +51,9 @@ public final class OffsetCheckpoints {
     OffsetCheckpoints(FileSystem fileSystem, Path directory, StoreState state, long intervalNs, NanoClock clock)
             throws IOException {
         this.directory = directory;
-        this.recoveryFiles = new SealedOffsets(
-                fileSystem, directory, "tidemark.recovery-points", "recovery-point-offset-checkpoint");
+        this.recoveryFiles = SealedOffsets.recoveryPoints(fileSystem, directory);
         this.highWatermarkFile = new OffsetCheckpoint(fileSystem, directory.resolve("replication-offset-checkpoint"));
-        this.logStartFiles =
-                new SealedOffsets(fileSystem, directory, "tidemark.log-starts", "log-start-offset-checkpoint");
+        this.logStartFiles = SealedOffsets.logStarts(fileSystem, directory);
         this.intervalNs = intervalNs;
         this.clock = clock;
         // A version that did not count its runs wrote Kafka's file only, and ours may be older than its last run.

@@ -11,6 +11,7 @@ import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogRunner;
 import io.tidemark.log.io.SystemFileSystem;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * that silently lost its maintenance would fill the disk and recover slowly.
  */
 public final class StandaloneLogRunner implements LogRunner {
-    private static final TopicPartition STANDALONE = new TopicPartition("log", 0);
+    public static final TopicPartition STANDALONE = new TopicPartition("log", 0);
     private static final long PARK_MIN_NS = 1_000_000;
     private static final long PARK_MAX_NS = 100_000_000;
 
@@ -37,9 +38,12 @@ public final class StandaloneLogRunner implements LogRunner {
         this.store = store;
     }
 
-    public static Log openStandalone(Path dir, LogConfig config, boolean isShared) {
+    public static Log openStandalone(Path dir, LogConfig config, LogStoreConfig storeConfig, boolean isShared) {
+        Objects.requireNonNull(dir, "dir");
+        Objects.requireNonNull(config, "config");
+        Objects.requireNonNull(storeConfig, "storeConfig");
         DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, STANDALONE);
-        return openStandalone(LogStore.open(dir, LogStoreConfig.defaults()), config, isShared);
+        return openStandalone(LogStore.open(dir, storeConfig), config, isShared);
     }
 
     public static Log openStandalone(LogStore store, LogConfig config, boolean isShared) {
@@ -48,10 +52,10 @@ public final class StandaloneLogRunner implements LogRunner {
                     store.topicIdOf(STANDALONE).orElseGet(() -> Internals.get().assignTopicId(store, STANDALONE));
             final Log log = Internals.get().openLog(store, STANDALONE, id, config, isShared);
             final StandaloneLogRunner own = new StandaloneLogRunner(store);
+            Internals.get().setRunner(log, own);
             if (isShared) {
                 own.start(log);
             }
-            Internals.get().setRunner(log, own);
             return log;
         } catch (final RuntimeException | Error e) {
             try {

@@ -28,6 +28,7 @@ public final class DirectoryCheck {
             "lost+found",
             "tidemark.metadata-checkpoint",
             DirectoryState.META,
+            DirectoryState.POSITIONS,
             DirectoryState.STATE,
             DirectoryState.CLEAN_STOP,
             DirectoryState.RECOVERY_POINTS,

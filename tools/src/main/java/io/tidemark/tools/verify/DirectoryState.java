@@ -43,11 +43,13 @@ record DirectoryState(
     /** A checksummed copy, authoritative once Tidemark has used the directory. */
     static final String OWN_LOG_STARTS = "tidemark.log-starts";
 
+    static final String POSITIONS = "tidemark.positions";
     private static final String KAFKA_CLEAN_STOP = ".kafka_cleanshutdown";
 
     static DirectoryState read(Path directory, Consumer<Finding> findings) throws IOException {
         Reader reader = new Reader(directory, findings);
         reader.checkIdentity();
+        reader.checkPositions();
         boolean isOurs = Files.exists(directory.resolve(STATE));
         Set<String> unrecovered = reader.unrecovered(reader.lastProcess());
         Map<String, Long> logStarts = reader.offsets(LOG_STARTS, false);
@@ -103,6 +105,22 @@ record DirectoryState(
 
         void report(String name, long position, String what, String advice) {
             findings.accept(new Finding(directory.resolve(name), position, what, advice));
+        }
+
+        void checkPositions() throws IOException {
+            String what = "reader positions are corrupt";
+            String advice = "restore the file, or delete it to remove all positions";
+            String text = readChecksummed(POSITIONS, what, advice);
+            if (text == null) {
+                return;
+            }
+            new FieldCheck(directory.resolve(POSITIONS), text, what, advice, findings)
+                    .require("version", "1", "1"::equals);
+            for (SmallFiles.Line line : SmallFiles.lines(text)) {
+                if (line.position() > 0 && !line.text().matches("position\\.[\\w.-]{1,249}=\\d{1,19}")) {
+                    report(POSITIONS, line.position(), what + ": expected=position.<name>=<offset>", advice);
+                }
+            }
         }
 
         void checkIdentity() throws IOException {

@@ -1,0 +1,172 @@
+package io.tidemark.log;
+
+import io.tidemark.log.core.LogRunner;
+import io.tidemark.log.core.LogState;
+import io.tidemark.log.recovery.PositionsFile;
+import io.tidemark.log.store.LogDirectories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/**
+ * The named, durable reader positions of a standalone log; see {@link Log#positions()}. A position is the next offset
+ * to read. Positions do not delay retention, and a truncation lowers those above the new log end. Thread-safe.
+ *
+ * <p>A name has 1 to 249 characters from {@code A-Z a-z 0-9 . _ -}. Methods throw {@link StorageException} if the
+ * positions file cannot be read or written, and {@link IllegalStateException} once the log is closed.
+ */
+public final class LogPositions {
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
+    private static final int NAMES_MAX = 10_000;
+
+    private final Log log;
+    private final LogState state;
+    private final Path directory;
+    private final PositionsFile file;
+    private final Object lock = new Object();
+    /** After a failed write, a power failure may leave either the old file or the new one. */
+    private boolean isUncertain;
+
+    LogPositions(Log log, LogState state) {
+        this.log = log;
+        this.state = state;
+        directory = state.files().directory().resolveSibling("");
+        file = new PositionsFile(state.files().fileSystem(), directory);
+    }
+
+    /**
+     * Stores a position, which may be lower than the previous one. It and the records below it then survive a power
+     * failure. Blocks for several fsyncs. If the write fails, either the old or the new position is stored.
+     *
+     * @param name the reader's name; a log can have 10,000
+     * @param offset the next offset to read, such as {@link LogTail#position()}
+     * @throws OffsetOutOfRangeException if the offset is above the log end
+     */
+    public void commit(String name, long offset) {
+        requireName(name);
+        LogState.requireOffset(offset);
+        synchronized (lock) {
+            final Map<String, Long> positions = read();
+            final long end = log.logEndOffset();
+            if (offset > end) {
+                throw new OffsetOutOfRangeException(log.partition().toString(), offset, log.logStartOffset(), end);
+            }
+            if (positions.put(name, offset) == null && positions.size() > NAMES_MAX) {
+                throw new IllegalStateException(
+                        "too many positions: name=" + name + ", max=" + NAMES_MAX + "; delete unused ones");
+            }
+            log.flush(offset);
+            write(positions);
+        }
+    }
+
+    /** Returns the position stored under a name, if any. */
+    public OptionalLong committed(String name) {
+        requireName(name);
+        final Long offset = all().get(name);
+        return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+    }
+
+    /** Returns a snapshot of all positions, sorted by name. */
+    public Map<String, Long> all() {
+        synchronized (lock) {
+            return Collections.unmodifiableMap(read());
+        }
+    }
+
+    /**
+     * Opens a tail at a stored position, or at the log start if there is none. The tail commits nothing itself. It
+     * throws {@link OffsetOutOfRangeException} if unread records were deleted.
+     */
+    public LogTail tail(String name) {
+        return log.tail(committed(name).orElseGet(log::logStartOffset));
+    }
+
+    /** Durably removes a position, and returns whether it existed. */
+    public boolean delete(String name) {
+        requireName(name);
+        synchronized (lock) {
+            final Map<String, Long> positions = read();
+            final boolean existed = positions.remove(name) != null;
+            if (existed || isUncertain) {
+                write(positions);
+            }
+            return existed;
+        }
+    }
+
+    /**
+     * Deletes the records below the lowest position; see {@link Log#deleteRecordsBefore}. Without positions it deletes
+     * nothing. A reader counts from its first commit.
+     *
+     * @return the log start offset
+     */
+    public long deleteConsumedRecords() {
+        synchronized (lock) {
+            final Map<String, Long> positions = read();
+            if (isUncertain) {
+                write(positions);
+            }
+            return positions.isEmpty()
+                    ? log.logStartOffset()
+                    : log.deleteRecordsBefore(Collections.min(positions.values()));
+        }
+    }
+
+    /** Lowers positions to the log end. Runs at open and after a truncation, before any offset can be reused. */
+    void lowerToEnd() {
+        synchronized (lock) {
+            try {
+                file.deleteTemporary();
+                final Map<String, Long> positions = file.read();
+                final long end = log.logEndOffset();
+                if (isUncertain || positions.values().stream().anyMatch(offset -> offset > end)) {
+                    positions.replaceAll((name, offset) -> Math.min(offset, end));
+                    file.write(positions);
+                }
+            } catch (final CorruptLogException e) {
+                // The records stay available. Every call that needs a position throws.
+                System.getLogger(Log.class.getName()).log(System.Logger.Level.WARNING, e.getMessage());
+            } catch (final IOException e) {
+                throw state.fail("positions cannot be lowered to the log end", e);
+            }
+        }
+    }
+
+    /** Waits for a write in progress, which must not outlast the directory lock, and then closes the store. */
+    void closeStore(LogRunner runner) {
+        synchronized (lock) {
+            runner.closeStore();
+        }
+    }
+
+    private Map<String, Long> read() {
+        state.requireOpen();
+        try {
+            return file.read();
+        } catch (final IOException e) {
+            throw LogDirectories.failed("positions cannot be read", directory, e);
+        }
+    }
+
+    private void write(Map<String, Long> positions) {
+        try {
+            isUncertain = true;
+            file.write(positions);
+            isUncertain = false;
+        } catch (final IOException e) {
+            throw LogDirectories.failed("positions cannot be written", directory, e);
+        }
+    }
+
+    private static void requireName(String name) {
+        if (!NAME.matcher(Objects.requireNonNull(name, "name")).matches()) {
+            throw new IllegalArgumentException(String.format(
+                    "invalid position name: name=%.260s; use 1 to 249 characters from A-Z a-z 0-9 . _ -", name));
+        }
+    }
+}

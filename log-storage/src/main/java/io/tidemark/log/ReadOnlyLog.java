@@ -1,0 +1,104 @@
+package io.tidemark.log;
+
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.recovery.PositionsFile;
+import io.tidemark.log.store.LogDirectories;
+import io.tidemark.log.store.StandaloneLogRunner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.agrona.concurrent.NanoClock;
+
+/**
+ * Reads a standalone log that another process may be writing; see {@link Log#openReadOnly}. It needs only read
+ * permission, takes no lock, maps no file and keeps none open between calls. It stays usable when the writer stops,
+ * crashes or restarts. Records are visible once appended, whether or not they are flushed. Thread-safe.
+ *
+ * <p>Methods throw {@link StorageException} if a read fails or the log is corrupt, deleted or replaced, and {@link
+ * IllegalStateException} after {@link #close()}.
+ */
+public final class ReadOnlyLog implements AutoCloseable {
+    private final Path directory;
+    private final DirectoryReader reader;
+    private final PositionsFile positions;
+    private final NanoClock clock;
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    ReadOnlyLog(FileSystem fileSystem, Path directory, NanoClock clock) {
+        this.directory = Objects.requireNonNull(directory, "dir");
+        this.clock = clock;
+        reader = new DirectoryReader(fileSystem, directory, StandaloneLogRunner.STANDALONE);
+        positions = new PositionsFile(fileSystem, directory);
+        // Rejects a directory without a log, and records the log's id.
+        reader.startOffset();
+    }
+
+    /** Returns the first retained offset, or the log end offset if the log is empty. */
+    public long logStartOffset() {
+        requireOpen();
+        return reader.startOffset();
+    }
+
+    /** Returns the next offset to be written. The first call may scan the whole active segment. */
+    public long logEndOffset() {
+        requireOpen();
+        return reader.endOffset();
+    }
+
+    /** Returns the {@linkplain LogPositions positions} that the writing process has committed, sorted by name. */
+    public Map<String, Long> positions() {
+        requireOpen();
+        try {
+            return Collections.unmodifiableMap(positions.read());
+        } catch (final IOException e) {
+            throw LogDirectories.failed("positions cannot be read", directory, e);
+        }
+    }
+
+    /**
+     * Returns up to {@code recordsMax} records from an offset, without waiting.
+     *
+     * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
+     */
+    public List<LogRecord> read(long fromOffset, int recordsMax) {
+        try (ReadOnlyTail tail = tail(fromOffset)) {
+            return tail.take(recordsMax);
+        }
+    }
+
+    /** Opens a reader that starts at the given offset and waits for new records. */
+    public ReadOnlyTail tail(long fromOffset) {
+        requireOpen();
+        return new ReadOnlyTail(this, reader, clock, fromOffset);
+    }
+
+    void requireOpen() {
+        if (closed.getCount() == 0) {
+            throw new IllegalStateException("log is closed: directory=" + directory + "; open it again");
+        }
+    }
+
+    void pause(long pauseNs) throws InterruptedException {
+        if (closed.await(pauseNs, TimeUnit.NANOSECONDS)) {
+            requireOpen();
+        }
+    }
+
+    /** Returns the log's directory. */
+    @Override
+    public String toString() {
+        return directory.toString();
+    }
+
+    /** Closes this reader. Waiting tails throw {@link IllegalStateException}. Idempotent. */
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}

@@ -1,0 +1,122 @@
+package io.tidemark.log.readonly;
+
+import io.tidemark.log.format.BatchDefect;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.readonly.BatchLocator.Seen;
+import io.tidemark.log.recovery.TruncationMarker;
+import io.tidemark.log.segment.BatchScanner;
+import io.tidemark.log.segment.SegmentFileName;
+import io.tidemark.log.segment.UnsupportedBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Copies valid batches from one segment file to the heap. Keeps no file open between calls. Thread-safe. */
+final class SegmentReader {
+    private static final int READ_BYTES = 256 << 10;
+    private static final int REMEMBER_INTERVAL_BYTES = 1 << 20;
+
+    /**
+     * The result of a read.
+     *
+     * @param batches whole batches; empty if the segment has none for the offset
+     * @param endOffset the offset after the last valid batch that was scanned
+     * @param defect what stopped the scan before the end of the file; normal at the end of an active segment
+     */
+    record Result(
+            DirectBuffer batches, long endOffset, @Nullable String defect) {}
+
+    private final FileSystem fileSystem;
+    private final Path directory;
+    private final BatchLocator locator;
+
+    SegmentReader(FileSystem fileSystem, Path directory) {
+        this.fileSystem = fileSystem;
+        this.directory = directory;
+        locator = new BatchLocator(fileSystem, directory);
+    }
+
+    /** Reads from the first batch that ends above the offset. An IOException may be due to a concurrent change. */
+    Result read(long base, long nextBase, long offset) throws IOException {
+        // Read first, because the marker is removed after the file is trimmed.
+        final TruncationMarker marker = TruncationMarker.read(
+                fileSystem, directory.resolve(SegmentFileName.of(base, SegmentFileName.TRUNCATED)));
+        final Path path = directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG));
+        try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
+            final int limit = (int) Math.min(file.size(), marker == null ? Integer.MAX_VALUE : marker.sizeBytes());
+            final BatchLocator.Start start = locator.find(file, base, limit, offset);
+            final BatchScanner scanner = new BatchScanner(file, start.position(), limit, true);
+            final List<Seen> found = new ArrayList<>();
+            final long end = scan(scanner, start.offset(), nextBase, offset, found);
+            if (!found.isEmpty()) {
+                return new Result(copy(file, path, found), end, null);
+            }
+            return new Result(new UnsafeBuffer(new byte[0]), end, defect(scanner, file, path, limit));
+        }
+    }
+
+    private long scan(BatchScanner scanner, long firstOffset, long nextBase, long offset, List<Seen> found)
+            throws IOException {
+        long end = firstOffset;
+        long bytes = 0;
+        Seen last = null;
+        // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
+        while (bytes < READ_BYTES && scanner.next() && scanner.baseOffset() >= end && scanner.lastOffset() < nextBase) {
+            last = Seen.of(scanner);
+            end = last.nextOffset();
+            if (end > offset) {
+                found.add(last);
+                bytes += last.size();
+            }
+            if (found.size() == 1
+                    || last.position() / REMEMBER_INTERVAL_BYTES != last.end() / REMEMBER_INTERVAL_BYTES) {
+                locator.remember(last);
+            }
+        }
+        if (last != null) {
+            locator.remember(last);
+        }
+        return end;
+    }
+
+    private static @Nullable String defect(BatchScanner scanner, FileHandle file, Path path, int limit)
+            throws IOException {
+        if (scanner.position() >= limit) {
+            return null;
+        }
+        final UnsupportedBatch unsupported = scanner.defect() == BatchDefect.BAD_MAGIC
+                ? UnsupportedBatch.at(file, path, scanner.position(), limit)
+                : null;
+        if (unsupported != null && unsupported.isChecksummed()) {
+            throw unsupported.toException();
+        }
+        return "file=" + path + ", position=" + scanner.position() + ", problem="
+                + (scanner.defect() == BatchDefect.NONE ? "offset out of order" : scanner.problem());
+    }
+
+    /** Allocates only for batches whose checksum matched, so a corrupt length cannot exhaust the heap. */
+    private static DirectBuffer copy(FileHandle file, Path path, List<Seen> batches) throws IOException {
+        final long from = batches.get(0).position();
+        final ByteBuffer bytes =
+                ByteBuffer.allocate((int) (batches.get(batches.size() - 1).end() - from));
+        file.read(bytes, from);
+        final CRC32C crc = new CRC32C();
+        for (final Seen batch : batches) {
+            final int at = (int) (batch.position() - from);
+            crc.reset();
+            crc.update(bytes.array(), at + BatchDescriptor.ATTRIBUTES, batch.size() - BatchDescriptor.ATTRIBUTES);
+            if (!batch.matches(bytes, at) || (int) crc.getValue() != batch.checksum()) {
+                throw new IOException("segment changed during the read: file=" + path);
+            }
+        }
+        return new UnsafeBuffer(bytes.array());
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Reads the files of a log that another process may be changing, without locks, mappings or writes.
+ *
+ * <p>Internal: not part of the API.
+ */
+@NullMarked
+package io.tidemark.log.readonly;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,115 @@
+package io.tidemark.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.store.StandaloneLogRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class LogPositionsTest {
+    private static final LogConfig SMALL =
+            LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+
+    @TempDir
+    Path root;
+
+    private static void append(Log log, int count) {
+        for (int i = 0; i < count; i++) {
+            log.append(new byte[100]);
+        }
+    }
+
+    @Test
+    void shouldResumeByNameAndDeleteConsumedRecords() throws InterruptedException {
+        try (Log log = Log.open(root)) {
+            append(log, 10);
+            assertEquals(0, log.positions().deleteConsumedRecords());
+            log.positions().commit("mailer", 7);
+            log.positions().commit("crc32c", 3);
+            assertTrue(log.flushedOffset() >= 7);
+            assertThrows(OffsetOutOfRangeException.class, () -> log.positions().commit("mailer", 11));
+            assertThrows(IllegalArgumentException.class, () -> log.positions().commit("a\nb", 1));
+        }
+        final LogPositions positions;
+        try (Log log = Log.open(root);
+                ReadOnlyLog reader = Log.openReadOnly(root);
+                LogTail tail = log.positions().tail("mailer")) {
+            positions = log.positions();
+            assertEquals(7, tail.next(Duration.ZERO).orElseThrow().offset());
+            assertEquals(3, positions.deleteConsumedRecords());
+            assertTrue(positions.delete("crc32c"));
+            assertFalse(positions.delete("crc32c"));
+            assertEquals(7, positions.deleteConsumedRecords());
+            assertEquals(Map.of("mailer", 7L), reader.positions());
+            log.truncateFullyAndStartAt(2);
+            assertEquals(OptionalLong.of(2), positions.committed("mailer"));
+        }
+        assertThrows(IllegalStateException.class, () -> positions.commit("mailer", 0));
+    }
+
+    @Test
+    void shouldKeepRecordsAvailableIfPositionsAreCorrupt() throws IOException {
+        final Path file = Files.writeString(root.resolve("tidemark.positions"), "version=1\nposition.a=1\n");
+        try (Log log = Log.open(root)) {
+            append(log, 1);
+            assertThrows(CorruptLogException.class, () -> log.positions().committed("a"));
+            assertThrows(CorruptLogException.class, () -> log.positions().commit("b", 1));
+            Files.delete(file);
+            assertEquals(Map.of(), log.positions().all());
+        }
+    }
+
+    @Test
+    void shouldSurviveAPowerFailureAtEveryStep() throws IOException {
+        final List<Set<Long>> allowed = List.of(Set.of(2L, 8L), Set.of(8L, 5L), Set.of(5L));
+        int done = 0;
+        for (int step = 1; done < 2; step++) {
+            final FaultyFileSystem disk = new FaultyFileSystem(new MemoryFileSystem(4096));
+            final Path data = root.resolve("data");
+            final LogStore store = store(disk, data);
+            final Log log = StandaloneLogRunner.openStandalone(store, SMALL, false);
+            append(log, 2);
+            log.positions().commit("a", 2);
+            append(log, 8);
+            disk.crashAt(step);
+            done = 0;
+            try {
+                log.positions().commit("a", 8);
+                done++;
+                log.truncateTo(5);
+                done++;
+            } catch (final StorageException e) {
+                assertTrue(disk.hasCrashed());
+            }
+            final Path image = root.resolve("image");
+            disk.writePowerFailureImage(data, image, step);
+            disk.restartProcess();
+            disk.reboot("next");
+            try (Log again = StandaloneLogRunner.openStandalone(store(disk, image), SMALL, false)) {
+                final long position = again.positions().committed("a").orElseThrow();
+                assertTrue(allowed.get(done).contains(position), "step=" + step + ", position=" + position);
+                assertTrue(position <= again.logEndOffset(), "step=" + step);
+                assertFalse(disk.exists(image.resolve("tidemark.positions.tmp")));
+            }
+        }
+    }
+
+    private static LogStore store(FaultyFileSystem disk, Path data) {
+        return LogStore.open(data, LogStoreConfig.defaults(), disk, () -> 0, () -> 0);
+    }
+}
