@@ -1,5 +1,6 @@
 package io.tidemark.coordination.etcd;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -11,6 +12,8 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.spi.SystemSeam;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,7 @@ final class EtcdNetwork {
     private static final long IDLE_DAYS = 365;
 
     private final CoordinationConfig config;
+    private final Queue<ManagedChannel> channels = new ConcurrentLinkedQueue<>();
     private @Nullable EventLoopGroup group;
 
     EtcdNetwork(CoordinationConfig config) {
@@ -43,9 +47,12 @@ final class EtcdNetwork {
                 .directExecutor();
         // Never resend a write, and keep idle connections open.
         builder.disableRetry().idleTimeout(IDLE_DAYS, TimeUnit.DAYS);
-        return tls == null
+        ManagedChannel channel = tls == null
                 ? builder.usePlaintext().build()
                 : builder.sslContext(tls).build();
+        channels.removeIf(ManagedChannel::isTerminated);
+        channels.add(channel);
+        return channel;
     }
 
     // The replacement for nameResolverFactory is a JVM-wide registry, which belongs to the host application.
@@ -77,8 +84,13 @@ final class EtcdNetwork {
             return true;
         }
         try {
+            // A channel closes asynchronously, and uses the network thread until it has terminated.
+            Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            for (ManagedChannel channel : channels) {
+                channel.awaitTermination(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+            }
             return running.shutdownGracefully(0, timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+                    .await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
