@@ -206,7 +206,7 @@ final class ClusterChangeLogger {
                 && isRegistered(process)
                 && !isIn(leavingIncarnations, process)) {
             LOG.warn(
-                    "Broker {} is down: it is registered, but no longer serves its port; incarnation={},"
+                    "Broker {} is down or fenced: its port does not serve the registered incarnation; incarnation={},"
                             + " brokerId={}",
                     process.broker(),
                     process.incarnation(),

@@ -52,7 +52,7 @@ class ClusterChangeLoggerTest {
             assertEquals(
                     warnings,
                     lines.list.stream()
-                            .filter(line -> line.getFormattedMessage().contains("Broker 2 is down"))
+                            .filter(line -> line.getFormattedMessage().contains("Broker 2 is down or fenced"))
                             .count());
         } finally {
             logger.detachAppender(lines);
