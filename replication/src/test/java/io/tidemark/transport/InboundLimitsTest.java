@@ -126,6 +126,21 @@ class InboundLimitsTest {
     }
 
     @Test
+    void shouldNotCountBackPressureAgainstAnUnfinishedRequest() throws IOException {
+        Served producer = admitted(false);
+        beginFrame(4 * MIB);
+        until(() -> memory.usedBytes() >= 4 * MIB);
+        producer.connection().setReading(false);
+        pass(HOUR_NS);
+        producer.connection().setReading(true);
+        pass(HOUR_NS / 4);
+        assertFalse(producer.isClosed());
+
+        pass(HOUR_NS);
+        assertEquals(List.of(ConnectionProblem.REQUEST_TIMEOUT), problems);
+    }
+
+    @Test
     void shouldServeBrokersAndSmallRequestsWhileLargeOnesWait() {
         RequestMemory.Reservation all = memory.reserve(MIB, () -> {});
         memory.addShared(MIB);
