@@ -359,7 +359,7 @@ public final class Log implements AutoCloseable {
      * @param offset the new end offset. Inside a batch it is rounded down to the start of that batch, but not below the
      *     log start. If it is below the log start, the log is emptied and restarts there.
      * @return the new end offset; unchanged if it was not above {@code offset}
-     * @throws DiskFullException if there is no space for the checkpoint; nothing was removed
+     * @throws DiskFullException if there is no space to record the truncation; nothing was removed
      * @throws StorageException if the log has failed
      */
     public long truncateTo(long offset) {
@@ -379,6 +379,7 @@ public final class Log implements AutoCloseable {
      * Deletes all records and restarts the log at the given offset. Owner thread only; blocks for several fsyncs.
      *
      * @param offset 0 or more
+     * @throws DiskFullException if there is no space to record the truncation; nothing was removed
      * @throws StorageException if the log has failed
      */
     public void truncateFullyAndStartAt(long offset) {

@@ -126,6 +126,41 @@ class ResourceShortageTest {
     }
 
     @Test
+    void shouldChangeNothingWhicheverStepOfATruncationLacksSpace() throws IOException {
+        // Inside a segment, at the start of one, and at the start of the log.
+        for (final long end : new long[] {3, 2, 0}) {
+            for (final String file : List.of(".log.tmp", ".truncated", "recovery-points")) {
+                if (end == 3 || !file.equals(".truncated")) {
+                    truncateWithoutSpace(end, file);
+                }
+            }
+        }
+    }
+
+    private void truncateWithoutSpace(long end, String file) throws IOException {
+        final FaultyFileSystem files = new FaultyFileSystem();
+        final Path path = directory.resolve(end + "-" + file.length());
+        try (Log log = open(path, files)) {
+            appendUpTo(log, 6);
+        }
+        try (Log log = open(path, files)) {
+            files.failAll(Call.OPEN, each -> each.toString().contains(file), new NoSpaceException("injected"));
+            assertThrows(DiskFullException.class, () -> log.truncateTo(end), file);
+            verify(log, 0, 6);
+            try (Stream<Path> all = Files.walk(path)) {
+                assertFalse(all.anyMatch(each -> each.toString().endsWith(".tmp")));
+            }
+            files.heal();
+            appendUpTo(log, 7);
+            assertEquals(end, log.truncateTo(end));
+            appendUpTo(log, 4);
+        }
+        try (Log log = open(path, files)) {
+            verify(log, 0, 4);
+        }
+    }
+
+    @Test
     void shouldResumeWhicheverOverwriteLacksSpace() throws IOException {
         failEach(Call.WRITE, new NoSpaceException("injected"), true);
     }

@@ -4,6 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
+import io.tidemark.log.DiskFullException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
@@ -127,14 +128,16 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     @Override
     public void attemptFailed(Throwable cause) {
         lastFailure = String.valueOf(cause.getMessage());
-        if (!(cause instanceof CoordinationException) && Long.bitCount(unexpectedFailures.incrementAndGet()) == 1) {
+        if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
+            LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
+        } else if (cause instanceof DiskFullException) {
+            LOG.warn("Broker {} is waiting for disk space: {}", brokerId, cause.getMessage());
+        } else {
             LOG.warn(
                     "Broker {} is retrying after an unexpected exception: times={}",
                     brokerId,
                     unexpectedFailures.get(),
                     cause);
-        } else {
-            LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
         }
     }
 

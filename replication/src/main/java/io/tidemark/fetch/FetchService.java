@@ -289,6 +289,9 @@ public final class FetchService {
         if (entry.leaderEpoch == partition.leaderEpoch()) {
             ErrorCode position = checkPosition(entry, partition);
             if (position != ErrorCode.NONE) {
+                if (entry.storage == ReplicaStorage.FULL) {
+                    leader.onFollowerCannotTruncate(entry.session.broker, entry.session.incarnation, nowNs);
+                }
                 return position;
             }
         }

@@ -172,10 +172,19 @@ public final class PartitionLeader {
 
     /** Keeps a follower whose log has failed out of the ISR until it fetches again. */
     public void onFollowerLogFailed(int broker, long incarnation, long nowNs) {
+        onFollowerStorage(broker, incarnation, ReplicaStorage.FAILED, nowNs);
+    }
+
+    /** The same for a follower that must truncate and has no space to do so. Its fetches acknowledge nothing. */
+    public void onFollowerCannotTruncate(int broker, long incarnation, long nowNs) {
+        onFollowerStorage(broker, incarnation, ReplicaStorage.FULL, nowNs);
+    }
+
+    private void onFollowerStorage(int broker, long incarnation, ReplicaStorage storage, long nowNs) {
         IsrTracker tracker = tracker();
         ReplicaProgress follower = tracker.progress(broker);
         if (follower != null && !follower.isSuperseded(incarnation)) {
-            follower.onStorage(ReplicaStorage.FAILED);
+            follower.onStorage(storage);
             decide(tracker, nowNs);
         }
     }

@@ -20,6 +20,7 @@ import io.tidemark.wire.ErrorCode;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.agrona.DirectBuffer;
 
 /**
@@ -334,10 +335,8 @@ final class AppendStage {
         }
         faults.touch(partition);
         try {
-            if (target < partition.log.logEndOffset()) {
-                partition.handle.gauge().truncating(target);
-                partition.log.truncateTo(target);
-                LaneCounters.add(counters.logTruncations(), 1);
+            if (target < partition.log.logEndOffset()
+                    && truncate(event, partition, target, partition.log::truncateTo)) {
                 rebuildProducers(partition);
             }
         } catch (StorageException e) {
@@ -360,13 +359,27 @@ final class AppendStage {
         }
         faults.touch(partition);
         try {
-            partition.handle.gauge().truncating(event.logStartOffset);
-            partition.log.truncateFullyAndStartAt(event.logStartOffset);
-            LaneCounters.add(counters.logTruncations(), 1);
-            partition.handle.producers().clear();
+            if (truncate(event, partition, event.logStartOffset, partition.log::truncateFullyAndStartAt)) {
+                partition.handle.producers().clear();
+            }
         } catch (StorageException e) {
             fail(event, partition, e);
         }
+    }
+
+    /** Returns false if the disk is full. The log is then unchanged, and the next fetch reply causes a retry. */
+    private boolean truncate(ReplicationEvent event, LanePartition partition, long offset, LongConsumer truncation) {
+        partition.handle.gauge().truncating(offset);
+        try {
+            truncation.accept(offset);
+        } catch (DiskFullException e) {
+            fullLogs.onTruncationRejected(partition, e);
+            event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
+            return false;
+        }
+        fullLogs.onTruncated(partition);
+        LaneCounters.add(counters.logTruncations(), 1);
+        return true;
     }
 
     private void rebuildProducers(LanePartition partition) {

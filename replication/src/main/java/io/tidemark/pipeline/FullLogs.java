@@ -9,12 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the logs that rejected an append for lack of space until they have space again, and passes the result to their
+ * Polls the logs that rejected a write for lack of space until they have space again, and passes the result to their
  * leader or follower role. Owned by the lane; polls only while no event is between the stages.
  */
 final class FullLogs {
     private static final Logger LOG = LoggerFactory.getLogger(FullLogs.class);
     private static final long POLL_NS = 100_000_000L;
+    /** Only a fetch reply can retry a truncation. Without one, the rejection expires after this many polls. */
+    private static final int TRUNCATION_POLLS = 20;
 
     private final Set<LanePartition> full = new LinkedHashSet<>();
     private final LaneFaults faults;
@@ -34,6 +36,15 @@ final class FullLogs {
         full.add(partition);
     }
 
+    void onTruncationRejected(LanePartition partition, DiskFullException cause) {
+        partition.truncationPollsLeft = TRUNCATION_POLLS;
+        add(partition, cause);
+    }
+
+    void onTruncated(LanePartition partition) {
+        partition.truncationPollsLeft = 0;
+    }
+
     long deadlineNs() {
         return full.isEmpty() ? Long.MAX_VALUE : nextPollNs;
     }
@@ -48,10 +59,11 @@ final class FullLogs {
 
     /** Returns whether the log is still waiting for space. */
     private boolean poll(LanePartition partition, long nowNs) {
+        partition.truncationPollsLeft = partition.follower == null ? 0 : Math.max(0, partition.truncationPollsLeft - 1);
         boolean isFull;
         faults.touch(partition);
         try {
-            isFull = !partition.log.retryAllocation();
+            isFull = partition.truncationPollsLeft > 0 || !partition.log.retryAllocation();
         } catch (StorageException e) {
             faults.fail(partition, e);
             return false;

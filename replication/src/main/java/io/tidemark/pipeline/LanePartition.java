@@ -69,6 +69,8 @@ final class LanePartition {
 
     /** The last leader epoch for which a rejected truncation was logged. */
     int truncationRejectedIn = -1;
+    /** Positive while a truncation waits for disk space; see {@link FullLogs}. */
+    int truncationPollsLeft;
 
     /** Whether the log's memory was used in this batch of work. */
     boolean touched;

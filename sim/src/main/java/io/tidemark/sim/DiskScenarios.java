@@ -108,8 +108,8 @@ final class DiskScenarios {
     }
 
     // a former leader must truncate flushed records, but has no space to persist the truncation. The log stays
-    // unchanged and goes offline for a while.
-    void shouldTakeALogOfflineThatAFullDiskCannotTruncate() {
+    // unchanged and online.
+    void shouldTruncateOnceAFullDiskHasSpace() {
         try (Scenario scenario = Scenario.fsynced(3, 3, 2)) {
             SimBroker a = scenario.leader();
             scenario.commit(5);
@@ -129,13 +129,59 @@ final class DiskScenarios {
                             new NoSpaceException("injected: no space"));
             scenario.cluster.oracle().onDiskFault(a);
             scenario.restart(a);
-            scenario.await(
-                    "the log is taken offline",
-                    () -> scenario.cluster.oracle().sometimes().counts().containsKey(FailureRules.HEALTHY_LOG_OFFLINE));
+            scenario.runFor(5 * Scenario.SECOND_NS);
+            assertEquals(10, scenario.log(a).end());
+            assertTrue(!scenario.cluster.oracle().sometimes().counts().containsKey(FailureRules.HEALTHY_LOG_OFFLINE));
 
             a.disk().heal();
             scenario.awaitInSync(a, true);
             assertEquals(6, scenario.log(a).end());
+            scenario.end();
+        }
+    }
+
+    // R8: a diverged member cannot acknowledge, so it would otherwise block commits until the lag limit.
+    void shouldRemoveAMemberThatHasNoSpaceToTruncate() {
+        try (Scenario scenario = new Scenario(3, 3, 1)) {
+            SimBroker leader = scenario.leader();
+            SimBroker next = scenario.replica(0, leader);
+            SimBroker full = scenario.replica(0, leader, next);
+            scenario.commit(5);
+            scenario.cut(leader, next);
+            scenario.appendAtLeader(3);
+            scenario.await("one follower is ahead", () -> scenario.log(full).end() == 8);
+            full.disk().fillDisk();
+            scenario.cluster.oracle().onDiskFault(full);
+            scenario.kill(leader);
+            scenario.awaitLeader(next);
+
+            scenario.runFor(Scenario.SECOND_NS);
+            assertTrue(!scenario.isInSync(full));
+            assertEquals(8, scenario.log(full).end());
+
+            full.disk().heal();
+            scenario.awaitInSync(full, true);
+            scenario.heal(leader, next);
+            scenario.restart(leader);
+            scenario.end();
+        }
+    }
+
+    void shouldRegisterAgainOnceAFullDiskHasSpace() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimBroker full = scenario.leader();
+            scenario.commit(5);
+            full.disk().fillDisk();
+            scenario.cluster.oracle().onDiskFault(full);
+            scenario.cutFromCoordination(full);
+            scenario.awaitOtherLeader(full);
+            scenario.healCoordination(full);
+            scenario.runFor(30 * Scenario.SECOND_NS);
+            assertTrue(!full.hasFailed() && !scenario.isInSync(full));
+
+            full.disk().heal();
+            scenario.awaitInSync(full, true);
+            scenario.commit(3);
             scenario.end();
         }
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * restart would hide. Also checks that a failed log accepts no appends (D-05).
  */
 final class FailureRules {
-    /** Needs a full disk during a truncation. Seeds rarely reach this; {@link DiskScenarios} does. */
+    /** Needs a failed read. Seeds rarely reach this. */
     static final String HEALTHY_LOG_OFFLINE = "healthy log taken offline";
 
     private final SimCluster cluster;
@@ -78,7 +78,7 @@ final class FailureRules {
     }
 
     /**
-     * A healthy log also goes offline if it cannot be read or truncated. A disk call on one of its files must then have
+     * A healthy log also goes offline if it cannot be read. A disk call on one of its files must then have
      * failed in this step.
      */
     private void checkLog(SimBroker broker, PartitionId partition, Log log, List<Path> failures) {

@@ -158,7 +158,7 @@ public final class LogState {
      */
     DiskFullException diskFull(String what, NoSpaceException cause) {
         return new DiskFullException(
-                what + ", no space left for the checkpoint: log=" + partition + ", directory=" + logDir.directory()
+                what + ", no space left for its metadata: log=" + partition + ", directory=" + logDir.directory()
                         + "; the log is unchanged, free some space and try again; " + cause.getMessage(),
                 cause);
     }

@@ -9,6 +9,7 @@ import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.LeaderEpochs;
+import io.tidemark.log.recovery.SmallFile;
 import io.tidemark.log.recovery.TruncationMarker;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
@@ -108,14 +109,21 @@ public final class LogTruncation {
 
     private long cutAt(LogView view, int kept, int position, long newEnd) throws IOException {
         final FileSystem fileSystem = state.files().fileSystem();
-        // Files are durable only once their directory is.
+        final Segment split = position > 0 && position < view.segment(kept - 1).size() ? view.segment(kept - 1) : null;
+        final Segment active = Segment.empty(state.files(), newEnd);
         try {
+            // Files are durable only once their directory is.
             state.directorySync().sync();
             removal.removeExpired();
+            prepareFiles(active, split, position);
+            lowerCheckpoints(view, kept, newEnd);
+        } catch (final NoSpaceException e) {
+            discardFiles(active, split);
+            throw state.diskFull("log cannot be truncated", e);
         } catch (final NoDescriptorException e) {
+            discardFiles(active, split);
             throw state.noDescriptor("log cannot be truncated", e);
         }
-        lowerCheckpoints(view, kept, newEnd);
         final SegmentWriter writer = state.writer();
         if (writer != null) {
             writer.abandon();
@@ -131,18 +139,16 @@ public final class LogTruncation {
         for (int i = 0; i < kept; i++) {
             segments[i] = view.segment(i);
         }
-        Segment split = null;
-        if (position > 0 && position < view.segment(kept - 1).size()) {
-            split = view.segment(kept - 1);
-            segments[kept - 1] = markEnd(split, position, newEnd);
+        if (split != null) {
+            SmallFile.commit(fileSystem, markerOf(split));
+            segments[kept - 1] = split.shortenedTo(position);
         } else if (kept == view.segmentCount()) {
             // The active segment stays whole; what lies after it was preallocated.
             segments[kept - 1].cut();
             segments[kept - 1].unpin();
         }
-        segments[kept] = Segment.empty(state.files(), newEnd);
-        fileSystem.open(segments[kept].path(), OpenMode.CREATE_NEW).close();
-        fileSystem.syncDirectory(state.files().directory());
+        segments[kept] = active;
+        SmallFile.commit(fileSystem, active.path());
         state.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
         final long start = kept == 0 ? newEnd : view.startOffset();
         if (kept == 0) {
@@ -167,19 +173,32 @@ public final class LogTruncation {
             state.callbacks().lowerRecoveryPoint(state.partition(), durable);
             state.callbacks().lowerHighWatermark(state.partition(), newEnd);
             state.callbacks().lowerLogStart(state.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());
-        } catch (final NoSpaceException e) {
+        } catch (final NoSpaceException | NoDescriptorException e) {
             state.setFlushedOffset(flushed);
-            throw state.diskFull("log cannot be truncated", e);
-        } catch (final NoDescriptorException e) {
-            state.setFlushedOffset(flushed);
-            throw state.noDescriptor("log cannot be truncated", e);
+            throw e;
         }
     }
 
-    private Segment markEnd(Segment split, int position, long newEnd) throws IOException {
-        final Path mark = state.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
-        new TruncationMarker(newEnd, position).write(state.files().fileSystem(), mark);
-        return split.shortenedTo(position);
+    /** Creates the new files under temporary names, so that a full disk is detected before any data is removed. */
+    private void prepareFiles(Segment active, @Nullable Segment split, int position) throws IOException {
+        final FileSystem fileSystem = state.files().fileSystem();
+        final Path empty = SmallFile.temporaryOf(active.path());
+        fileSystem.delete(empty);
+        fileSystem.open(empty, OpenMode.CREATE_NEW).close();
+        if (split != null) {
+            new TruncationMarker(active.baseOffset(), position).prepare(fileSystem, markerOf(split));
+        }
+    }
+
+    private void discardFiles(Segment active, @Nullable Segment split) throws IOException {
+        state.files().fileSystem().delete(SmallFile.temporaryOf(active.path()));
+        if (split != null) {
+            state.files().fileSystem().delete(SmallFile.temporaryOf(markerOf(split)));
+        }
+    }
+
+    private Path markerOf(Segment split) {
+        return state.files().path(split.baseOffset(), SegmentFileName.TRUNCATED);
     }
 
     /** Schedules the old view's files for cleanup after their last lease. */

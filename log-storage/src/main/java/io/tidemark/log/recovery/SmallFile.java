@@ -30,14 +30,28 @@ public final class SmallFile {
      * Replaces a file atomically and durably: truncate and write a temporary file, fsync, rename, fsync the directory.
      */
     public static void replace(FileSystem fileSystem, Path path, String content) throws IOException {
-        final Path temporary = path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
-        try (FileHandle file = fileSystem.open(temporary, OpenMode.CREATE)) {
+        prepare(fileSystem, path, content);
+        commit(fileSystem, path);
+    }
+
+    /** The first half of {@link #replace}, which needs disk space and leaves the file unchanged. */
+    static void prepare(FileSystem fileSystem, Path path, String content) throws IOException {
+        try (FileHandle file = fileSystem.open(temporaryOf(path), OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
             file.force();
         }
-        fileSystem.rename(temporary, path);
+    }
+
+    /** The second half of {@link #replace}. */
+    public static void commit(FileSystem fileSystem, Path path) throws IOException {
+        fileSystem.rename(temporaryOf(path), path);
         fileSystem.syncDirectory(parentOf(path));
+    }
+
+    /** Returns the file that {@link #prepare} writes. */
+    public static Path temporaryOf(Path path) {
+        return path.resolveSibling(path.getFileName() + SegmentFileName.TEMPORARY);
     }
 
     /** Like {@link #replace}, with a last line that holds the checksum of the lines before. */

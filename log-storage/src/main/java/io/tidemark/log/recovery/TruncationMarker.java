@@ -16,8 +16,16 @@ import org.jspecify.annotations.Nullable;
 public record TruncationMarker(long endOffset, int sizeBytes) {
     /** Writes the marker durably. */
     public void write(FileSystem fileSystem, Path path) throws IOException {
-        SmallFile.replaceSealed(
-                fileSystem, path, "version=1\nendOffset=" + endOffset + "\nsizeBytes=" + sizeBytes + "\n");
+        prepare(fileSystem, path);
+        SmallFile.commit(fileSystem, path);
+    }
+
+    /** Writes the marker to a temporary file. It takes effect with {@link SmallFile#commit}. */
+    public void prepare(FileSystem fileSystem, Path path) throws IOException {
+        SmallFile.prepare(
+                fileSystem,
+                path,
+                SmallFile.sealed("version=1\nendOffset=" + endOffset + "\nsizeBytes=" + sizeBytes + "\n"));
     }
 
     /** Returns null if there is no marker. A corrupt one throws, because guessing could restore truncated batches. */

@@ -12,8 +12,10 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.SessionExpiredException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.log.DiskFullException;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -93,6 +95,8 @@ public final class BrokerSession {
     private int attempt;
     /** Whether the incarnation is still serving after its session expired. */
     private boolean hasLapsed;
+    /** A running broker waits for disk space or file descriptors, whereas a starting one reports the problem. */
+    private boolean hasRegistered;
 
     public BrokerSession(
             Coordination coordination,
@@ -391,12 +395,16 @@ public final class BrokerSession {
                     }
                 },
                 failure -> {
-                    if (failure instanceof StorageException) {
+                    if (failure instanceof StorageException && !(hasRegistered && isShortage(failure))) {
                         reject("cannot persist the new incarnation in the data directory: " + failure.getMessage());
                     } else {
                         failed(current, failure);
                     }
                 });
+    }
+
+    private static boolean isShortage(Throwable failure) {
+        return failure instanceof DiskFullException || NoDescriptorException.explains(failure);
     }
 
     private void register(
@@ -431,6 +439,7 @@ public final class BrokerSession {
 
     private void registeredAs(Registration now) {
         state = State.REGISTERED;
+        hasRegistered = true;
         backoff.reset();
         registration = now;
         events.registered(now);
