@@ -153,7 +153,7 @@ public final class Log implements AutoCloseable {
         return partition() + "[" + logStartOffset() + ", " + logEndOffset() + ")";
     }
 
-    /** Returns the configuration that the log was opened with. */
+    /** Returns the current configuration; see {@link LogStore#reconfigure}. */
     public LogConfig config() {
         return state.config();
     }
@@ -478,6 +478,48 @@ public final class Log implements AutoCloseable {
     public long deleteRecordsBefore(long offset) {
         LogState.requireOffset(offset);
         return retention.deleteBefore(offset, flusher);
+    }
+
+    /**
+     * Compacts the log now, regardless of the dirty ratio. The active segment is rolled and included unless another
+     * thread owns the log. Thread-safe; blocks, and suspends the store's other maintenance until it returns.
+     *
+     * @return the {@link #cleanedOffset()}
+     * @throws IllegalStateException if the cleanup policy does not include compaction, or the log is closed
+     * @throws MissingCodecException if a batch needs a codec library that is not on the class path
+     * @throws DiskFullException if there is no space for the compacted copy of a segment
+     * @throws StorageException if an I/O error occurs or the log is corrupt
+     */
+    public long compact() {
+        state.requireWritable();
+        if (!config().cleanupPolicy().compacts()) {
+            throw new IllegalStateException("compaction is not enabled: log=" + partition()
+                    + "; open it with cleanupPolicy(CleanupPolicy.COMPACT)");
+        }
+        state.callbacks().compact(this);
+        return cleanedOffset();
+    }
+
+    /**
+     * Returns the offset below which each key has at most one record; at least the log start offset. It is durable. A
+     * truncation below it resets it to the log start, and does not restore removed records. Thread-safe; does not
+     * block.
+     */
+    public long cleanedOffset() {
+        return Math.max(state.cleanerCheckpoint().cleanedOffset(), logStartOffset());
+    }
+
+    /**
+     * Lets compaction remove expired tombstones only below an offset. For a replica, pass the lowest {@link
+     * #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be lowered
+     * and is not stored. It starts at 0 if the log was opened with a retention limit; other logs start without one.
+     * Thread-safe; does not block.
+     *
+     * @param offset exclusive, 0 or more
+     */
+    public void limitTombstoneRemoval(long offset) {
+        LogState.requireOffset(offset);
+        state.setTombstoneLimit(offset);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.tidemark.log.retention.RetentionRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The configuration of one log. Validation reports all invalid settings together.
@@ -32,6 +33,16 @@ import java.util.List;
  *     leaves it to the operating system
  * @param flushInterval time after which maintenance flushes appended data, 1 ms or more; default {@link #FOREVER},
  *     which leaves it to the operating system
+ * @param cleanupPolicy {@code cleanup.policy}; default {@link CleanupPolicy#DELETE}. A compacted log rejects new
+ *     records without a key.
+ * @param tombstoneRetention {@code delete.retention.ms}: how long a record with a null value is kept after its first
+ *     compaction, 0 or more; default 24 h. A reader that takes longer to read the log can miss a deletion.
+ * @param dirtyRatioMin {@code min.cleanable.dirty.ratio}: the share of uncompacted bytes in the closed segments at
+ *     which compaction starts, 0 to 1; default 0.5
+ * @param compactionLagMin {@code min.compaction.lag.ms}: how long a record is exempt from compaction after this node
+ *     stored it; default 0
+ * @param compactionLagMax {@code max.compaction.lag.ms}: the time after which a record's segment is rolled and
+ *     compacted regardless of the dirty ratio, at least 1 ms and {@code compactionLagMin}; default {@link #FOREVER}
  */
 public record LogConfig(
         int segmentBytes,
@@ -46,7 +57,12 @@ public record LogConfig(
         long retentionBytes,
         LogDurability durability,
         long flushRecords,
-        Duration flushInterval) {
+        Duration flushInterval,
+        CleanupPolicy cleanupPolicy,
+        Duration tombstoneRetention,
+        double dirtyRatioMin,
+        Duration compactionLagMin,
+        Duration compactionLagMax) {
     /** An unlimited duration. */
     public static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
     /** An unlimited size or count. */
@@ -61,6 +77,9 @@ public record LogConfig(
     public static final int EXTENT_BYTES_MIN = 64 * 1024;
     /** Maximum size of one preallocation. */
     public static final int EXTENT_BYTES_MAX = 1 << 30;
+
+    private static final Duration TOMBSTONE_RETENTION_DEFAULT = Duration.ofDays(1);
+    private static final double DIRTY_RATIO_DEFAULT = 0.5;
 
     /**
      * Checks all settings.
@@ -80,6 +99,16 @@ public record LogConfig(
         check(problems, "retentionBytes", retentionBytes, 0, UNLIMITED);
         check(problems, "flushRecords", flushRecords, 1, UNLIMITED);
         check(problems, "flushInterval", flushInterval, Duration.ofMillis(1));
+        Objects.requireNonNull(cleanupPolicy, "cleanupPolicy");
+        check(problems, "tombstoneRetention", tombstoneRetention, Duration.ZERO);
+        check(problems, "compactionLagMin", compactionLagMin, Duration.ZERO);
+        check(problems, "compactionLagMax", compactionLagMax, Duration.ofMillis(1));
+        if (Double.isNaN(dirtyRatioMin) || dirtyRatioMin < 0 || dirtyRatioMin > 1) {
+            problems.add("dirtyRatioMin=" + dirtyRatioMin + " is outside 0 to 1");
+        }
+        if (compactionLagMin.compareTo(compactionLagMax) > 0) {
+            problems.add("compactionLagMin=" + compactionLagMin + " is more than compactionLagMax=" + compactionLagMax);
+        }
         if (batchBytesMax > segmentBytes) {
             problems.add("batchBytesMax=" + batchBytesMax + " is more than segmentBytes=" + segmentBytes);
         }
@@ -89,6 +118,42 @@ public record LogConfig(
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
+    }
+
+    /** Creates a configuration without compaction. */
+    public LogConfig(
+            int segmentBytes,
+            int indexIntervalBytes,
+            int indexBytes,
+            int batchBytesMax,
+            int extentBytes,
+            TimestampType timestampType,
+            Duration timestampDifferenceMax,
+            Duration segmentAge,
+            Duration retentionAge,
+            long retentionBytes,
+            LogDurability durability,
+            long flushRecords,
+            Duration flushInterval) {
+        this(
+                segmentBytes,
+                indexIntervalBytes,
+                indexBytes,
+                batchBytesMax,
+                extentBytes,
+                timestampType,
+                timestampDifferenceMax,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                durability,
+                flushRecords,
+                flushInterval,
+                CleanupPolicy.DELETE,
+                TOMBSTONE_RETENTION_DEFAULT,
+                DIRTY_RATIO_DEFAULT,
+                Duration.ZERO,
+                FOREVER);
     }
 
     private static void check(List<String> problems, String name, long value, long least, long greatest) {
@@ -121,6 +186,29 @@ public record LogConfig(
         return new Builder();
     }
 
+    /** {@return a builder that holds these settings} */
+    public Builder toBuilder() {
+        return builder()
+                .segmentBytes(segmentBytes)
+                .indexIntervalBytes(indexIntervalBytes)
+                .indexBytes(indexBytes)
+                .batchBytesMax(batchBytesMax)
+                .extentBytes(extentBytes)
+                .timestampType(timestampType)
+                .timestampDifferenceMax(timestampDifferenceMax)
+                .segmentAge(segmentAge)
+                .retentionAge(retentionAge)
+                .retentionBytes(retentionBytes)
+                .durability(durability)
+                .flushRecords(flushRecords)
+                .flushInterval(flushInterval)
+                .cleanupPolicy(cleanupPolicy)
+                .tombstoneRetention(tombstoneRetention)
+                .dirtyRatioMin(dirtyRatioMin)
+                .compactionLagMin(compactionLagMin)
+                .compactionLagMax(compactionLagMax);
+    }
+
     /** A configuration builder; not thread-safe. */
     public static final class Builder {
         private int segmentBytes = 1 << 30;
@@ -136,6 +224,11 @@ public record LogConfig(
         private LogDurability durability = LogDurability.PAGE_CACHE;
         private long flushRecords = UNLIMITED;
         private Duration flushInterval = FOREVER;
+        private CleanupPolicy cleanupPolicy = CleanupPolicy.DELETE;
+        private Duration tombstoneRetention = TOMBSTONE_RETENTION_DEFAULT;
+        private double dirtyRatioMin = DIRTY_RATIO_DEFAULT;
+        private Duration compactionLagMin = Duration.ZERO;
+        private Duration compactionLagMax = FOREVER;
 
         private Builder() {}
 
@@ -283,6 +376,61 @@ public record LogConfig(
         }
 
         /**
+         * Sets whether the log is compacted, subject to retention, or both.
+         *
+         * @param policy see {@link LogConfig}
+         * @return this
+         */
+        public Builder cleanupPolicy(CleanupPolicy policy) {
+            this.cleanupPolicy = policy;
+            return this;
+        }
+
+        /**
+         * Sets how long compaction keeps a tombstone.
+         *
+         * @param time see {@link LogConfig}
+         * @return this
+         */
+        public Builder tombstoneRetention(Duration time) {
+            this.tombstoneRetention = time;
+            return this;
+        }
+
+        /**
+         * Sets the share of uncompacted bytes at which compaction starts.
+         *
+         * @param ratio see {@link LogConfig}
+         * @return this
+         */
+        public Builder dirtyRatioMin(double ratio) {
+            this.dirtyRatioMin = ratio;
+            return this;
+        }
+
+        /**
+         * Sets how long a new record is exempt from compaction.
+         *
+         * @param lag see {@link LogConfig}
+         * @return this
+         */
+        public Builder compactionLagMin(Duration lag) {
+            this.compactionLagMin = lag;
+            return this;
+        }
+
+        /**
+         * Sets the time after which a record is due for compaction.
+         *
+         * @param lag see {@link LogConfig}
+         * @return this
+         */
+        public Builder compactionLagMax(Duration lag) {
+            this.compactionLagMax = lag;
+            return this;
+        }
+
+        /**
          * Validates the settings and builds the configuration.
          *
          * @return the configuration
@@ -302,7 +450,12 @@ public record LogConfig(
                     retentionBytes,
                     durability,
                     flushRecords,
-                    flushInterval);
+                    flushInterval,
+                    cleanupPolicy,
+                    tombstoneRetention,
+                    dirtyRatioMin,
+                    compactionLagMin,
+                    compactionLagMax);
         }
     }
 }

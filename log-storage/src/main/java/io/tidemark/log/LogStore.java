@@ -17,6 +17,7 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
+import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreLock;
 import io.tidemark.log.store.StoreMaintenance;
 import io.tidemark.log.store.StoreMetadata;
@@ -73,6 +74,7 @@ public final class LogStore implements AutoCloseable {
     private final StoreMaintenance maintenance;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
+    private final StoreCleaner cleaner;
     private final StoreClock clock;
     private final StoreOwner owner;
     private final OpenLogs logs = new OpenLogs();
@@ -101,7 +103,8 @@ public final class LogStore implements AutoCloseable {
         this.clock = storeMetadata.clock();
         this.life = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config.writersMax());
-        this.owner = new StoreOwner(logs, storeMetadata, writers);
+        this.cleaner = new StoreCleaner(config);
+        this.owner = new StoreOwner(logs, storeMetadata, writers, this::compact);
         final StoreContext context = new StoreContext(owner, cleanup, reserve, clock);
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
@@ -416,6 +419,18 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
+     * Changes the settings of an open log, including its retention, until it is closed. Has no effect if it is not
+     * open. Sizes apply from the next segment. The durability, the index settings and {@code timestampDifferenceMax}
+     * keep the values that the log was opened with. Does not block.
+     */
+    public void reconfigure(TopicPartition tp, LogConfig config) {
+        final Log log = logs.get(tp);
+        if (log != null) {
+            log.maintenance().reconfigure(config);
+        }
+    }
+
+    /**
      * Closes a log; has no effect if it is not open.
      *
      * @param tp the partition
@@ -549,16 +564,24 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Runs one maintenance cycle: preallocates space, flushes and seals rolled segments, checkpoints recovery points
-     * and epochs, applies retention, cleans up unleased files and deleted logs, and scrubs part of the closed segments.
-     * An I/O error or corruption fails only the affected log. Blocks on fsync, so do not call it from a
-     * latency-sensitive thread.
+     * and epochs, applies retention, runs a step of compaction, cleans up unleased files and deleted logs, and scrubs
+     * part of the closed segments. An I/O error or corruption fails only the affected log. Blocks on fsync, so do not
+     * call it from a latency-sensitive thread.
      *
      * @return the number of work items completed
      */
     public int maintain() {
         synchronized (maintenanceLock) {
             clock.observe();
-            return closed ? 0 : maintenance.run(logs, clock.nowMs());
+            return closed ? 0 : maintenance.run(logs, clock.nowMs()) + cleaner.run(logs.all(), clock.nowMs());
+        }
+    }
+
+    private void compact(Log log) {
+        synchronized (maintenanceLock) {
+            requireOpen();
+            clock.observe();
+            cleaner.compactNow(log);
         }
     }
 
@@ -582,6 +605,7 @@ public final class LogStore implements AutoCloseable {
     }
 
     private void closeAll() {
+        cleaner.stop(true);
         StorageException problem = null;
         for (final Log log : logs.all()) {
             try {
@@ -625,6 +649,7 @@ public final class LogStore implements AutoCloseable {
             for (final Log log : logs.all()) {
                 log.abandon();
             }
+            cleaner.stop(false);
             lock.close();
         } catch (final IOException e) {
             throw failed("data directory cannot be abandoned", e);

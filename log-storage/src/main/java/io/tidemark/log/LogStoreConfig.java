@@ -31,6 +31,9 @@ import java.util.List;
  * @param scrubInterval period in which all closed segments are checked for corruption, 0 (never) to 365 days; default 7
  *     days, or 1.7 MB/s per TB. A corrupt log fails with a {@link CorruptLogException} as the cause, so that it can be
  *     restored from another replica.
+ * @param cleanerMemoryBytes maximum heap for the key map, which exists only while a log is compacted, 1 KiB to 1 GiB;
+ *     default a sixteenth of the maximum heap, at most 128 MiB. A key needs its length plus about 30 bytes. More keys
+ *     than fit take several passes.
  */
 public record LogStoreConfig(
         int mappingsMax,
@@ -40,7 +43,8 @@ public record LogStoreConfig(
         Duration retentionInterval,
         long bytesMax,
         long reserveBytes,
-        Duration scrubInterval) {
+        Duration scrubInterval,
+        long cleanerMemoryBytes) {
     /** The reserve follows from the size of the disk. */
     public static final long RESERVE_BY_DISK = -1;
     /** Maximum number of kept mappings. */
@@ -49,6 +53,8 @@ public record LogStoreConfig(
     private static final long RESERVE_MAX = 1L << 30;
     private static final int RESERVE_PART = 20;
     private static final int HEAP_PART = 8;
+    private static final long CLEANER_MEMORY_DEFAULT =
+            Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 16);
     private static final Duration INTERVAL_MAX = Duration.ofDays(1);
     private static final Duration SCRUB_INTERVAL_MAX = Duration.ofDays(365);
 
@@ -67,9 +73,32 @@ public record LogStoreConfig(
         check(problems, "bytesMax", bytesMax, 0, Long.MAX_VALUE);
         check(problems, "reserveBytes", reserveBytes, RESERVE_BY_DISK, Long.MAX_VALUE);
         check(problems, "scrubInterval", scrubInterval, SCRUB_INTERVAL_MAX);
+        check(problems, "cleanerMemoryBytes", cleanerMemoryBytes, 1 << 10, 1 << 30);
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid store configuration: " + String.join("; ", problems));
         }
+    }
+
+    /** Creates a configuration with the default {@code cleanerMemoryBytes}. */
+    public LogStoreConfig(
+            int mappingsMax,
+            long indexMemoryBytes,
+            int writersMax,
+            Duration checkpointInterval,
+            Duration retentionInterval,
+            long bytesMax,
+            long reserveBytes,
+            Duration scrubInterval) {
+        this(
+                mappingsMax,
+                indexMemoryBytes,
+                writersMax,
+                checkpointInterval,
+                retentionInterval,
+                bytesMax,
+                reserveBytes,
+                scrubInterval,
+                CLEANER_MEMORY_DEFAULT);
     }
 
     private static void check(List<String> problems, String name, long value, long least, long greatest) {
@@ -114,6 +143,7 @@ public record LogStoreConfig(
         private long bytesMax = LogConfig.UNLIMITED;
         private long reserveBytes = RESERVE_BY_DISK;
         private Duration scrubInterval = Duration.ofDays(7);
+        private long cleanerMemoryBytes = CLEANER_MEMORY_DEFAULT;
 
         private Builder() {}
 
@@ -206,6 +236,17 @@ public record LogStoreConfig(
         }
 
         /**
+         * Sets the maximum memory for the key map of compaction.
+         *
+         * @param bytes see {@link LogStoreConfig}
+         * @return this
+         */
+        public Builder cleanerMemoryBytes(long bytes) {
+            this.cleanerMemoryBytes = bytes;
+            return this;
+        }
+
+        /**
          * Validates the settings and builds the configuration.
          *
          * @return the configuration
@@ -220,7 +261,8 @@ public record LogStoreConfig(
                     retentionInterval,
                     bytesMax,
                     reserveBytes,
-                    scrubInterval);
+                    scrubInterval,
+                    cleanerMemoryBytes);
         }
     }
 }

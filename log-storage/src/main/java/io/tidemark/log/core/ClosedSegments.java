@@ -7,7 +7,7 @@ import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentScrubber;
 import org.jspecify.annotations.Nullable;
 
-/** Exposes a log's closed segments to the scrubber. Maintenance thread only. */
+/** Exposes a log's closed segments to the scrubber and the cleaner. Maintenance thread only. */
 public final class ClosedSegments {
     private final Log log;
     private final LogState state;
@@ -56,8 +56,7 @@ public final class ClosedSegments {
     }
 
     public boolean holds(Segment segment) {
-        final LogView view = state.view();
-        return isInUse() && view.segment(view.floor(segment.baseOffset())) == segment;
+        return isInUse() && state.view().contains(segment);
     }
 
     /**

@@ -127,8 +127,7 @@ public final class LogAppender {
     /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
     private BatchDefect checkRecords(DirectBuffer batch, int index, int length) {
         if (BatchDescriptor.codec(batch, index) == 0) {
-            return BatchValidator.checkRecords(
-                    batch, index, batch, index + BatchDescriptor.HEADER_LENGTH, index + length, record);
+            return checkRecords(batch, index, batch, index + BatchDescriptor.HEADER_LENGTH, index + length);
         }
         Decompressor opener = decompressor;
         if (opener == null) {
@@ -136,7 +135,14 @@ public final class LogAppender {
             decompressor = opener;
         }
         final int bytes = opener.open(batch, index, length);
-        return BatchValidator.checkRecords(batch, index, opener.buffer(), 0, bytes, record);
+        return checkRecords(batch, index, opener.buffer(), 0, bytes);
+    }
+
+    private BatchDefect checkRecords(DirectBuffer batch, int index, DirectBuffer records, int from, int end) {
+        final BatchDefect defect = BatchValidator.checkRecords(batch, index, records, from, end, record);
+        return defect == BatchDefect.NONE && state.config().cleanupPolicy().compacts()
+                ? BatchValidator.checkKeys(records, from, end, record)
+                : defect;
     }
 
     public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
@@ -293,13 +299,15 @@ public final class LogAppender {
             writer = writerOf(state.view().active(), state.view().active().size() == 0 ? length : 0);
             state.setWriter(writer);
         }
+        // A replicated batch may follow a gap, which recovery would take for a lost file if it lay between segments.
+        final long nextBase = lastOffset - end() > Integer.MAX_VALUE ? baseOffset : end();
         if (state.isRollRequested()) {
             state.setRollRequested(false);
             if (writer.segment().size() > 0) {
-                return roll(writer, length, baseOffset);
+                return roll(writer, length, nextBase);
             }
         }
-        return writer.mustRoll(length, lastOffset) ? roll(writer, length, baseOffset) : writer;
+        return writer.mustRoll(length, lastOffset) ? roll(writer, length, nextBase) : writer;
     }
 
     /** A replicated batch above the segment size gets a segment of its own. */
@@ -339,6 +347,10 @@ public final class LogAppender {
             old.stop();
             old.segment().unpin();
             isOldStopped = true;
+        } catch (final NoSpaceException e) {
+            // Trimming can need space on a copy-on-write file system. The old segment stays active.
+            fileSystem.delete(segment.path());
+            throw e;
         } finally {
             if (!isOldStopped) {
                 // The segment is not in the view yet, so closing the failed log would leak it.
@@ -394,7 +406,13 @@ public final class LogAppender {
         state.files().fileSystem().open(segment.path(), OpenMode.CREATE_NEW).close();
         final SegmentWriter writer = state.writer();
         if (writer != null) {
-            writer.stop();
+            try {
+                writer.stop();
+            } catch (final NoSpaceException | NoDescriptorException e) {
+                // Appends continue in the old segment, which recovery would truncate at the base of the new one.
+                undo(segment, null);
+                throw e;
+            }
         }
         active.unpin();
         state.directorySync().changed();

@@ -1,6 +1,7 @@
 package io.tidemark.log.core;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.retention.LogFacts;
@@ -19,6 +20,7 @@ public final class LogMaintenance {
     private final LogRetention retention;
     private final WriterGuard ownership;
     private final ClosedSegments closedSegments;
+    private final LogCleaner cleaner;
     private boolean isMarked;
     private long retryAtMs = Long.MIN_VALUE;
 
@@ -36,6 +38,7 @@ public final class LogMaintenance {
         this.retention = retention;
         this.ownership = ownership;
         this.closedSegments = new ClosedSegments(log, state);
+        this.cleaner = new LogCleaner(log, state, retention, closedSegments);
     }
 
     public static LogMaintenance of(Log log) {
@@ -77,6 +80,15 @@ public final class LogMaintenance {
                         System.Logger.Level.ERROR,
                         "log failed: directory=" + state.files().directory(),
                         state.failure());
+    }
+
+    public LogCleaner cleaner() {
+        return cleaner;
+    }
+
+    /** Thread-safe. */
+    public void reconfigure(LogConfig config) {
+        state.reconfigure(config);
     }
 
     public ClosedSegments closedSegments() {
@@ -191,6 +203,7 @@ public final class LogMaintenance {
                 appender.settle();
                 Internals.get().writeSnapshot(log.producers());
                 flusher.finish();
+                cleaner.createCheckpoint();
             } else {
                 FailureMarker.write(state.files());
             }

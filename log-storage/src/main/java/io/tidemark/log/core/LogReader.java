@@ -72,10 +72,17 @@ public final class LogReader {
         }
     }
 
-    /** A hit is valid unless it was truncated or deleted. A miss is valid only if there is no newer view. */
+    /**
+     * A hit is valid unless it was truncated or deleted, or the read may have skipped a segment that compaction
+     * retired. A miss is valid only if there is no newer view.
+     */
     private boolean isCurrent(LogView view, long fromOffset, boolean isFound) {
         final LogView now = state.view();
-        return now == view || (isFound && now.generation() == view.generation() && fromOffset >= now.startOffset());
+        return now == view
+                || (isFound
+                        && now.generation() == view.generation()
+                        && now.compactions() == view.compactions()
+                        && fromOffset >= now.startOffset());
     }
 
     private static boolean readView(LogView view, long fromOffset, int maxBytes, long bound, LogSlice into) {

@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
@@ -102,7 +103,9 @@ public final class LogRetention {
         final long limit = state.retentionLimit().getAsLong();
         final long end = state.view().endOffset();
         final LogView view = state.view();
-        facts.begin(view.startOffset(), end, limit);
+        // Without the delete policy, not even the store's size limit may advance the log start.
+        final boolean deletes = state.config().cleanupPolicy().deletes();
+        facts.begin(view.startOffset(), end, deletes ? limit : Math.min(limit, view.startOffset()));
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             facts.add(segment.baseOffset(), segment.size(), storedAt(segment, nowMs));
@@ -125,6 +128,17 @@ public final class LogRetention {
             storedAtMs.put(base, at);
         }
         return at;
+    }
+
+    /** Gives the segment that replaces these the age of the newest. */
+    void merged(List<Segment> sources) {
+        long newestMs = UNKNOWN;
+        for (final Segment source : sources) {
+            newestMs = Math.max(newestMs, storedAtMs.remove(source.baseOffset()));
+        }
+        if (newestMs != UNKNOWN) {
+            storedAtMs.put(sources.get(0).baseOffset(), newestMs);
+        }
     }
 
     private long fileTime(Segment segment, long nowMs) {
@@ -156,7 +170,10 @@ public final class LogRetention {
         if (bornMs == UNKNOWN) {
             bornMs = firstTimestamp(active, nowMs);
         }
-        return nowMs - bornMs >= state.config().segmentAge().toMillis();
+        final LogConfig config = state.config();
+        return nowMs - bornMs >= config.segmentAge().toMillis()
+                || (config.cleanupPolicy().compacts()
+                        && nowMs - bornMs >= config.compactionLagMax().toMillis());
     }
 
     private long firstTimestamp(Segment segment, long nowMs) {

@@ -8,6 +8,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.recovery.CleanerCheckpoint;
 import io.tidemark.log.recovery.EpochHistory;
 import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.recovery.ProducerSnapshot;
@@ -19,6 +20,7 @@ import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.segment.SegmentWriter;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogState {
     private final TopicPartition partition;
-    private final LogConfig config;
+    private volatile LogConfig config;
     private final SegmentDirectory logDir;
     private final EpochHistory history;
     private final DirectorySync directorySync;
@@ -74,6 +76,12 @@ public final class LogState {
     /** Whether there may be files of snapshots. Guarded by {@code flushLock}. */
     private boolean mayHaveSnapshots = true;
 
+    /** As stored on disk. Written under {@code flushLock}. */
+    private volatile CleanerCheckpoint cleanerCheckpoint = CleanerCheckpoint.EMPTY;
+    /** The highest cleaned offset that a failed write may have stored. Guarded by {@code flushLock}. */
+    private long uncertainCleanedOffset;
+
+    private volatile long tombstoneLimit = Log.NO_OFFSET;
     private volatile RetentionRules retentionRules;
 
     private volatile boolean closed;
@@ -399,6 +407,65 @@ public final class LogState {
             view = before.startingAt(dropped, startOffset);
             epochs = epochs.startingAt(startOffset);
             return before;
+        }
+    }
+
+    /** Publishes a compacted segment in place of {@code count} segments from its base offset on. */
+    void replaceSegments(int count, Segment cleaned) {
+        synchronized (viewLock) {
+            view = view.compacted(count, cleaned);
+        }
+    }
+
+    void reconfigure(LogConfig next) {
+        final LogConfig before = config;
+        retentionRules = Internals.get().retentionRules(next);
+        config = next.toBuilder()
+                .durability(before.durability())
+                .indexBytes(before.indexBytes())
+                .indexIntervalBytes(before.indexIntervalBytes())
+                .timestampDifferenceMax(before.timestampDifferenceMax())
+                .build();
+    }
+
+    /** See {@link Log#limitTombstoneRemoval}. */
+    long tombstoneLimit() {
+        final long limit = tombstoneLimit;
+        if (limit != Log.NO_OFFSET) {
+            return limit;
+        }
+        return retentionLimit.getAsLong() == Long.MAX_VALUE ? Long.MAX_VALUE : 0;
+    }
+
+    public void setTombstoneLimit(long offset) {
+        tombstoneLimit = offset;
+    }
+
+    public CleanerCheckpoint cleanerCheckpoint() {
+        return cleanerCheckpoint;
+    }
+
+    public void loadCleanerCheckpoint() throws IOException {
+        cleanerCheckpoint = CleanerCheckpoint.read(logDir, storeClock().nowMs());
+        resetCleanerCheckpointAbove(view.endOffset());
+    }
+
+    void storeCleanerCheckpoint(CleanerCheckpoint checkpoint) throws IOException {
+        try {
+            checkpoint.write(logDir);
+        } catch (final IOException e) {
+            // Either version may be on disk now.
+            uncertainCleanedOffset = Math.max(uncertainCleanedOffset, checkpoint.cleanedOffset());
+            throw e;
+        }
+        cleanerCheckpoint = checkpoint;
+        uncertainCleanedOffset = 0;
+    }
+
+    /** Call before the offsets from {@code endOffset} on can be reused, because their new records are not compacted. */
+    void resetCleanerCheckpointAbove(long endOffset) throws IOException {
+        if (Math.max(cleanerCheckpoint.cleanedOffset(), uncertainCleanedOffset) > endOffset) {
+            storeCleanerCheckpoint(CleanerCheckpoint.EMPTY);
         }
     }
 }

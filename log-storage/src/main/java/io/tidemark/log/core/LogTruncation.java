@@ -170,6 +170,7 @@ public final class LogTruncation {
         state.setTruncations(before + 1);
         state.setFlushedOffset(Math.min(flushed, durable));
         try {
+            state.resetCleanerCheckpointAbove(durable);
             state.callbacks().lowerRecoveryPoint(state.partition(), durable);
             state.callbacks().lowerHighWatermark(state.partition(), newEnd);
             state.callbacks().lowerLogStart(state.partition(), newEnd, kept == 0 ? newEnd : view.startOffset());

@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes segment files: renames them durably, then deletes them after the last lease. Missing files are ignored.
@@ -19,6 +21,10 @@ final class SegmentRemoval {
     private final LogState state;
     /** Segments below the log start whose files remain, oldest first. */
     private final Queue<Expired> expired = new ConcurrentLinkedQueue<>();
+
+    private volatile @Nullable Merge merge;
+
+    private record Merge(MergeMarker marker, List<Long> replaced) {}
 
     private record Expired(Segment segment, List<MappedFile> mappings) {}
 
@@ -31,8 +37,18 @@ final class SegmentRemoval {
         expired.add(new Expired(segment, segment.retire()));
     }
 
+    /** Queues the marker and the replaced segments of a compaction for {@link #removeExpired}. */
+    void completeLater(MergeMarker marker, List<Long> replaced) {
+        merge = new Merge(marker, replaced);
+    }
+
     /** Removes each queued segment durably before the next, so that a power failure leaves no gap. */
     void removeExpired() throws IOException {
+        final Merge unfinished = merge;
+        if (unfinished != null) {
+            unfinished.marker.complete(state.files(), unfinished.replaced);
+            merge = null;
+        }
         for (Expired next = expired.peek(); next != null; next = expired.peek()) {
             markDeleted(next.segment());
             deleteWhenUnleased(next.segment(), next.mappings());
@@ -42,7 +58,7 @@ final class SegmentRemoval {
 
     /** Continues a removal that ran out of file descriptors. Takes the flush lock itself. */
     void resume() throws IOException {
-        if (!expired.isEmpty()) {
+        if (merge != null || !expired.isEmpty()) {
             synchronized (state.flushLock()) {
                 if (!state.isClosed() && !state.isFailed()) {
                     removeExpired();

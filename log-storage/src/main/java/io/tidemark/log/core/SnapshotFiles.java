@@ -1,6 +1,10 @@
 package io.tidemark.log.core;
 
+import static java.nio.ByteOrder.BIG_ENDIAN;
+
 import io.tidemark.log.Log;
+import io.tidemark.log.LogSlice;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
@@ -112,6 +116,45 @@ public final class SnapshotFiles {
         }
         for (final long offset : between(-1, startOffset)) {
             delete(offset);
+        }
+    }
+
+    /**
+     * Deletes the snapshots whose proof a rewrite of this range can invalidate, and returns the one at its end if it is
+     * valid.
+     */
+    @Nullable
+    ProducerSnapshot takeForRewrite(long baseOffset, long endOffset) throws IOException {
+        if (!state.mayHaveSnapshots()) {
+            return null;
+        }
+        final ProducerSnapshot snapshot = read(endOffset);
+        final boolean isValid = snapshot != null && snapshot.encode().equals(withCurrentProof(snapshot));
+        for (final long offset : list(baseOffset, endOffset)) {
+            delete(offset);
+        }
+        return isValid ? snapshot : null;
+    }
+
+    void writeWithNewProof(ProducerSnapshot snapshot) throws IOException {
+        final ByteBuffer content = withCurrentProof(snapshot);
+        if (content != null) {
+            state.files().writeDerived(snapshot.offset(), SegmentFileName.SNAPSHOT, content);
+        }
+    }
+
+    /** Encodes a snapshot with the proof of the batch that now precedes it, or returns null if there is none. */
+    private @Nullable ByteBuffer withCurrentProof(ProducerSnapshot snapshot) {
+        final long offset = snapshot.offset();
+        try (LogSlice slice = new LogSlice()) {
+            if (offset <= state.view().startOffset() || !new LogReader(state).read(offset - 1, 1, offset, slice)) {
+                return null;
+            }
+            final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
+            snapshot.forEach(builder);
+            final int checksum = slice.buffer().getInt(slice.index() + BatchDescriptor.CRC, BIG_ENDIAN);
+            return builder.build(offset, BatchDescriptor.leaderEpoch(slice.buffer(), slice.index()), checksum)
+                    .encode();
         }
     }
 

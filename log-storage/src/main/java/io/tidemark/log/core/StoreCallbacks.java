@@ -35,4 +35,7 @@ public interface StoreCallbacks {
     boolean mustFail(Log log, CorruptLogException corruption);
 
     void closed(Log log);
+
+    /** Compacts a log on the calling thread, excluding other maintenance. */
+    void compact(Log log);
 }

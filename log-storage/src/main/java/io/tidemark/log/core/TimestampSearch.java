@@ -79,7 +79,8 @@ final class TimestampSearch {
         final long start = view.startOffset();
         try {
             final RecordBatch batch = new RecordBatch().wrap(buffer, at, bytes);
-            if (batch.timestampType() == TimestampType.APPEND_TIME) {
+            if (batch.timestampType() == TimestampType.APPEND_TIME
+                    && batch.recordCount() == batch.nextOffset() - batch.baseOffset()) {
                 return Math.max(batch.baseOffset(), start);
             }
             final RecordCursor records = batch.records();

@@ -42,6 +42,8 @@ public enum BatchDefect {
     BAD_RECORD_OFFSET("field=offsetDelta of a record is out of sequence", false),
     /** The key of a record does not fit. */
     BAD_RECORD_KEY("field=key of a record does not fit the record", false),
+    /** A new record of a compacted log has no key. */
+    NO_KEY("field=key of a record is null, but a compacted log requires keys", false),
     /** The value of a record does not fit. */
     BAD_RECORD_VALUE("field=value of a record does not fit the record", false),
     /** The headers of a record do not fit. */

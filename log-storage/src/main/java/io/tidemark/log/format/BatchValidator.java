@@ -117,4 +117,16 @@ public final class BatchValidator {
                 ? BatchDefect.NONE
                 : BatchDefect.BAD_TIMESTAMP;
     }
+
+    /** Checks that each of the records, which {@link #checkRecords} has passed, has a key. */
+    public static BatchDefect checkKeys(DirectBuffer records, int from, int end, RecordFields record) {
+        int at = from;
+        while (at < end) {
+            at = record.read(records, at, end, 0, Integer.MAX_VALUE);
+            if (at < 0 || record.keyLength() < 0) {
+                return BatchDefect.NO_KEY;
+            }
+        }
+        return BatchDefect.NONE;
+    }
 }

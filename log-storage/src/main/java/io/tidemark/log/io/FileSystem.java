@@ -129,6 +129,14 @@ public interface FileSystem {
     long lastModifiedMs(Path path) throws IOException;
 
     /**
+     * Sets a file's modification time, so that a compacted segment keeps its age across restarts. The default does
+     * nothing.
+     *
+     * @throws IOException if it cannot be set
+     */
+    default void setLastModifiedMs(Path path, long timeMs) throws IOException {}
+
+    /**
      * Returns how much more can be written to the disk that holds a directory.
      *
      * @param directory the directory that exists

@@ -160,6 +160,12 @@ public final class SystemFileSystem implements FileSystem {
     }
 
     @Override
+    public void setLastModifiedMs(Path path, long timeMs) {
+        // Some file systems do not permit this. The segment then looks newer, which only delays retention.
+        final boolean unused = path.toFile().setLastModified(timeMs);
+    }
+
+    @Override
     public long usableBytes(Path directory) throws IOException {
         // Not by a FileStore, which reads the table of all mounts each time.
         final File file = directory.toFile();

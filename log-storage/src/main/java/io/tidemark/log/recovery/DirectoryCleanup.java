@@ -26,7 +26,8 @@ final class DirectoryCleanup {
     List<Path> segmentFiles() throws IOException {
         final FileSystem fileSystem = logDir.fileSystem();
         final List<Path> logs = new ArrayList<>();
-        for (final Path path : fileSystem.list(logDir.directory())) {
+        final List<Path> entries = fileSystem.list(logDir.directory());
+        for (final Path path : entries) {
             final String name = path.getFileName().toString();
             if (fileSystem.isDirectory(path)) {
                 continue;
@@ -35,6 +36,12 @@ final class DirectoryCleanup {
                 logs.add(path);
             } else if (isLeftOver(name) && !cleanup.isPending(path)) {
                 fileSystem.delete(path);
+            }
+        }
+        for (final Path path : entries) {
+            final long merged = SegmentFileName.baseOffset(path.getFileName().toString(), SegmentFileName.MERGE);
+            if (merged >= 0) {
+                MergeMarker.recover(logDir, merged, logs);
             }
         }
         return logs;

@@ -63,6 +63,15 @@ public final class DiskReserve {
         return true;
     }
 
+    /** Compaction may use half of the reserve, because nothing else frees space in a compacted log. */
+    public synchronized void takeForCompaction(long bytes) throws NoSpaceException {
+        if (reserveBytes > 0 && refresh() - bytes < reserveBytes / 2) {
+            throw new NoSpaceException(
+                    "free space is at half of its reserve: directory=" + directory + ", reserveBytes=" + reserveBytes);
+        }
+        grantable -= bytes;
+    }
+
     private long margin() {
         return reserveBytes / 4;
     }

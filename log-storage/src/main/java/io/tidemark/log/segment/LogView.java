@@ -36,14 +36,16 @@ public final class LogView {
 
     private final Segment[] segments;
     private final long generation;
+    private final long compactions;
     private final long startOffset;
     private final End end;
 
     public LogView(Segment[] segments, long generation, long startOffset, long endOffset) {
-        this(segments, generation, startOffset, new End(endOffset));
+        this(segments, generation, startOffset, new End(endOffset), 0);
     }
 
-    private LogView(Segment[] segments, long generation, long startOffset, End end) {
+    private LogView(Segment[] segments, long generation, long startOffset, End end, long compactions) {
+        this.compactions = compactions;
         this.segments = segments;
         this.generation = generation;
         this.startOffset = startOffset;
@@ -53,11 +55,30 @@ public final class LogView {
     public LogView rolled(Segment active) {
         final Segment[] more = Arrays.copyOf(segments, segments.length + 1);
         more[segments.length] = active;
-        return new LogView(more, generation, startOffset, end);
+        return new LogView(more, generation, startOffset, end, compactions);
     }
 
     public LogView startingAt(int dropped, long offset) {
-        return new LogView(Arrays.copyOfRange(segments, dropped, segments.length), generation, offset, end);
+        return new LogView(
+                Arrays.copyOfRange(segments, dropped, segments.length), generation, offset, end, compactions);
+    }
+
+    /** Replaces {@code count} closed segments, from the base offset of their compacted copy on. */
+    public LogView compacted(int count, Segment cleaned) {
+        final int first = floor(cleaned.baseOffset());
+        final Segment[] next = Arrays.copyOf(segments, segments.length - count + 1);
+        next[first] = cleaned;
+        System.arraycopy(segments, first + count, next, first + 1, segments.length - first - count);
+        return new LogView(next, generation, startOffset, end, compactions + 1);
+    }
+
+    /** How often compaction has replaced segments in this generation. */
+    public long compactions() {
+        return compactions;
+    }
+
+    public boolean contains(Segment segment) {
+        return segments[floor(segment.baseOffset())] == segment;
     }
 
     public int segmentCount() {

@@ -180,6 +180,14 @@ public final class Segment {
         held = true;
     }
 
+    /** Reverts {@link #hold()} on a closed segment that keeps its file after all. */
+    public void cancelHold() {
+        synchronized (this) {
+            held = false;
+        }
+        unpin();
+    }
+
     /** Whether the segment has to do without its files. Guarded by its monitor. */
     boolean isHeld() {
         return held;

@@ -22,6 +22,10 @@ public final class SegmentFileName {
     public static final String DELETED = ".deleted";
     /** Appended to the name of a file that is being written. */
     public static final String TEMPORARY = ".tmp";
+    /** The compacted copy of a segment while it is being written. */
+    public static final String CLEANED = ".cleaned" + TEMPORARY;
+    /** Marks a segment into which compaction is merging the following ones. */
+    public static final String MERGE = ".merge";
 
     private static final int DIGITS = 20;
 

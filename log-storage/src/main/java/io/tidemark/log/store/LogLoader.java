@@ -93,6 +93,7 @@ public final class LogLoader {
                 // Sync now, because it needs disk space that may be gone by the first flush.
                 state.directorySync().sync();
             }
+            state.loadCleanerCheckpoint();
             final Log log = Internals.get().newLog(state, recovered.report(), use.isShared());
             if (logStart > log.logEndOffset()) {
                 // All records were deleted, and their offsets must not be reused (ST-05).

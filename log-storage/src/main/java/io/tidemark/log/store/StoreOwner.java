@@ -15,13 +15,15 @@ public final class StoreOwner implements StoreCallbacks {
     private final OpenLogs logs;
     private final StoreMetadata storeMetadata;
     private final OpenWriters writers;
+    private final Consumer<Log> compaction;
     private volatile Consumer<Log> ownerWorkListener = log -> {};
     private volatile BiPredicate<Log, CorruptLogException> damageListener = (log, corruption) -> true;
 
-    public StoreOwner(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers) {
+    public StoreOwner(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction) {
         this.logs = logs;
         this.storeMetadata = storeMetadata;
         this.writers = writers;
+        this.compaction = compaction;
     }
 
     public void onOwnerWork(Consumer<Log> listener) {
@@ -78,5 +80,10 @@ public final class StoreOwner implements StoreCallbacks {
         logs.remove(log);
         writers.closed(log);
         storeMetadata.logClosed(log);
+    }
+
+    @Override
+    public void compact(Log log) {
+        compaction.accept(log);
     }
 }

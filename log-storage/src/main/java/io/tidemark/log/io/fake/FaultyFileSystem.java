@@ -441,6 +441,16 @@ public final class FaultyFileSystem implements FileSystem {
     }
 
     @Override
+    public synchronized void setLastModifiedMs(Path path, long timeMs) throws IOException {
+        final FileNode node = clockMs == null ? null : image.file(path);
+        if (node != null) {
+            node.touched(timeMs);
+        } else {
+            real.setLastModifiedMs(path, timeMs);
+        }
+    }
+
+    @Override
     public synchronized long usableBytes(Path directory) {
         return isFull ? 0 : usableBytes;
     }

@@ -1,0 +1,48 @@
+package io.tidemark.log;
+
+/** How a log discards old records; Kafka's {@code cleanup.policy}. */
+public enum CleanupPolicy {
+    /** Retention deletes the oldest segments by age and size. */
+    DELETE("delete"),
+    /** Compaction keeps the last record of each key, regardless of age and size. */
+    COMPACT("compact"),
+    /** Both apply, so retention can delete the last record of a key. */
+    COMPACT_AND_DELETE("compact,delete");
+
+    private final String label;
+
+    CleanupPolicy(String label) {
+        this.label = label;
+    }
+
+    /**
+     * Parses {@code delete}, {@code compact}, or both in any order with a comma between them.
+     *
+     * @throws IllegalArgumentException for any other text
+     */
+    public static CleanupPolicy parse(String text) {
+        return switch (text.strip().replaceAll("\\s*,\\s*", ",")) {
+            case "delete" -> DELETE;
+            case "compact" -> COMPACT;
+            case "compact,delete", "delete,compact" -> COMPACT_AND_DELETE;
+            default ->
+                throw new IllegalArgumentException("unknown cleanup policy: cleanup.policy='" + text
+                        + "'; use 'delete', 'compact' or 'compact,delete'");
+        };
+    }
+
+    /** {@return the value of {@code cleanup.policy}} */
+    public String label() {
+        return label;
+    }
+
+    /** {@return whether compaction applies} */
+    public boolean compacts() {
+        return this != DELETE;
+    }
+
+    /** {@return whether retention by age and size applies} */
+    public boolean deletes() {
+        return this != COMPACT;
+    }
+}

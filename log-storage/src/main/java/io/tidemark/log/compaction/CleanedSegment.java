@@ -1,0 +1,95 @@
+package io.tidemark.log.compaction;
+
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.segment.DiskReserve;
+import io.tidemark.log.segment.IndexBuilder;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.agrona.DirectBuffer;
+
+/** Writes the compacted copy of one or more segments to a temporary file, and builds its indexes. */
+public final class CleanedSegment {
+    private static final int BUFFER_BYTES = 256 << 10;
+    /** Bounds the time that one fsync takes from other maintenance. */
+    private static final int UNFLUSHED_BYTES_MAX = 32 << 20;
+
+    private final SegmentDirectory logDir;
+    private final DiskReserve reserve;
+    private final long baseOffset;
+    private final Path path;
+    private final FileHandle file;
+    private final IndexBuilder indexes;
+    private final ByteBuffer pending;
+    private int written;
+    private int flushed;
+    private boolean isClosed;
+
+    public CleanedSegment(SegmentDirectory logDir, DiskReserve reserve, long baseOffset, int segmentBytes)
+            throws IOException {
+        this.logDir = logDir;
+        this.reserve = reserve;
+        this.baseOffset = baseOffset;
+        indexes = new IndexBuilder(logDir, baseOffset);
+        pending = ByteBuffer.allocate(Math.min(BUFFER_BYTES, segmentBytes));
+        path = logDir.path(baseOffset, SegmentFileName.CLEANED);
+        logDir.fileSystem().delete(path);
+        file = logDir.fileSystem().open(path, OpenMode.CREATE_NEW);
+    }
+
+    void append(DirectBuffer batch, int index, int length) throws IOException {
+        final int position = written + pending.position();
+        if (length > Integer.MAX_VALUE - position) {
+            throw new IOException("recompressed segment exceeds 2 GiB: file=" + path);
+        }
+        indexes.add(
+                BatchDescriptor.lastOffset(batch, index), position, length, BatchDescriptor.maxTimestamp(batch, index));
+        int done = 0;
+        while (done < length) {
+            final int bytes = Math.min(length - done, pending.remaining());
+            batch.getBytes(index + done, pending, bytes);
+            done += bytes;
+            if (!pending.hasRemaining()) {
+                writePending();
+            }
+        }
+    }
+
+    private void writePending() throws IOException {
+        final int bytes = pending.position();
+        reserve.takeForCompaction(bytes);
+        file.write(pending.flip(), written);
+        pending.clear();
+        written += bytes;
+        if (written - flushed >= UNFLUSHED_BYTES_MAX) {
+            file.force();
+            flushed = written;
+        }
+    }
+
+    /** Flushes and closes the file. The result can be used once the file has been renamed to its path. */
+    public Segment finish(long modifiedMs) throws IOException {
+        writePending();
+        logDir.fileSystem().setLastModifiedMs(path, modifiedMs);
+        file.force();
+        close();
+        indexes.finish();
+        return new Segment(logDir, baseOffset, written, indexes.index(), indexes.times(), true);
+    }
+
+    public void close() throws IOException {
+        if (!isClosed) {
+            isClosed = true;
+            file.close();
+        }
+    }
+
+    public Path path() {
+        return path;
+    }
+}

@@ -1,0 +1,138 @@
+package io.tidemark.log.compaction;
+
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.format.RecordFields;
+import java.util.function.Predicate;
+import org.agrona.DirectBuffer;
+import org.agrona.collections.LongHashSet;
+
+/**
+ * Decides what one pass keeps. It first {@link #scan scans} all batches in order, then {@link #filter filters} them.
+ */
+public final class RecordFilter {
+    /** What to do with a batch. */
+    public enum Verdict {
+        COPY,
+        /** Replace it with the selected records, which may be none. */
+        REWRITE,
+        REMOVE
+    }
+
+    private final KeyMap keys;
+    private final RecentBatches recent = new RecentBatches();
+    private final Predicate<RecordBatch> aborted;
+    private final long startOffset;
+    private final long dirtyFrom;
+    private final long tombstonesBelow;
+    /** The base offset of the first batch of each leader epoch. */
+    private final LongHashSet epochStarts = new LongHashSet();
+
+    private int epoch = -1;
+    private long endOffset;
+    private long firstTombstone = Long.MAX_VALUE;
+
+    public RecordFilter(CompactionPolicy.Plan plan, long startOffset, KeyMap keys, Predicate<RecordBatch> aborted) {
+        this.keys = keys;
+        this.aborted = aborted;
+        this.startOffset = startOffset;
+        dirtyFrom = plan.dirtyFrom();
+        endOffset = plan.endOffset();
+        tombstonesBelow = plan.tombstonesBelow();
+    }
+
+    /** Scans the reader's batch. Returns false at the end of the pass, which comes early if the key map is full. */
+    public boolean scan(BatchReader reader) {
+        final RecordBatch batch = reader.batch();
+        if (batch.lastOffset() < startOffset) {
+            return true;
+        }
+        if (batch.leaderEpoch() != epoch) {
+            epoch = batch.leaderEpoch();
+            epochStarts.add(batch.baseOffset());
+        }
+        if (batch.producerId() >= 0 && batch.baseSequence() >= 0) {
+            recent.add(batch.producerId(), batch.baseOffset());
+        }
+        if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && !batch.isControl() && !isAborted(batch)) {
+            mapKeys(reader, batch.baseOffset());
+        }
+        return batch.nextOffset() < endOffset;
+    }
+
+    private void mapKeys(BatchReader reader, long baseOffset) {
+        final RecordFields record = reader.record();
+        reader.openRecords();
+        while (reader.nextRecord()) {
+            final long offset = baseOffset + record.offsetDelta();
+            if (offset >= dirtyFrom && !keys.put(reader.records(), record.keyOffset(), record.keyLength(), offset)) {
+                endOffset = offset;
+                return;
+            }
+        }
+    }
+
+    /**
+     * Selects the records to keep from the reader's batch. Some batches stay even without records: the first of an
+     * epoch defines the epoch history, the last of a segment shows that no file is missing after it, and a producer's
+     * last ones detect duplicates.
+     */
+    public Verdict filter(BatchReader reader, boolean endsSegment, BatchRewriter selected) {
+        final RecordBatch batch = reader.batch();
+        final long baseOffset = batch.baseOffset();
+        if (baseOffset >= endOffset || batch.isControl()) {
+            return Verdict.COPY;
+        }
+        selected.clear();
+        final boolean isSuperseded = baseOffset >= dirtyFrom
+                && batch.lastOffset() < endOffset
+                && !keys.hasLatest(baseOffset, batch.lastOffset());
+        if (!isSuperseded && batch.lastOffset() >= startOffset && !isAborted(batch)) {
+            reader.openRecords();
+            while (reader.nextRecord()) {
+                if (keeps(
+                        reader.records(),
+                        reader.record(),
+                        baseOffset + reader.record().offsetDelta())) {
+                    selected.add(reader.recordStart());
+                }
+            }
+        }
+        if (selected.count() == 0
+                && !endsSegment
+                && !epochStarts.contains(baseOffset)
+                && !recent.contains(batch.producerId(), baseOffset)) {
+            return Verdict.REMOVE;
+        }
+        return selected.count() == batch.recordCount() ? Verdict.COPY : Verdict.REWRITE;
+    }
+
+    private boolean keeps(DirectBuffer buffer, RecordFields record, long offset) {
+        if (offset >= endOffset || record.keyLength() < 0) {
+            return true;
+        }
+        final boolean isLatest = offset >= dirtyFrom
+                ? keys.hasLatest(offset, offset)
+                : offset >= startOffset && !keys.contains(buffer, record.keyOffset(), record.keyLength());
+        if (isLatest && record.valueLength() < 0) {
+            if (offset < tombstonesBelow) {
+                return false;
+            }
+            firstTombstone = Math.min(firstTombstone, offset);
+        }
+        return isLatest;
+    }
+
+    private boolean isAborted(RecordBatch batch) {
+        return batch.isTransactional() && aborted.test(batch);
+    }
+
+    /** The offset from which all records are kept. */
+    public long endOffset() {
+        return endOffset;
+    }
+
+    /** The first tombstone kept below {@link #endOffset}, or {@code Long.MAX_VALUE}. */
+    public long firstTombstone() {
+        return firstTombstone;
+    }
+}

@@ -1,0 +1,271 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.MissingCodecException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.compaction.BatchReader;
+import io.tidemark.log.compaction.BatchRewriter;
+import io.tidemark.log.compaction.CleanedSegment;
+import io.tidemark.log.compaction.CompactionPolicy;
+import io.tidemark.log.compaction.RecordFilter;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.retention.LogFacts;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One compaction of a log, in bounded steps: it scans the segments, then rewrites them group by group, oldest first,
+ * then writes the checkpoint. Each group is swapped in separately, and the log is valid after each. Segments that
+ * retention deletes meanwhile are skipped; a truncation or close cancels the pass. Maintenance thread only.
+ */
+public final class CompactionPass {
+    private static final int STEP_BYTES = 1 << 20;
+
+    private final LogState state;
+    private final LogRetention retention;
+    private final ClosedSegments closedSegments;
+    private final long truncations;
+    private final long tombstonesBelow;
+    private final RecordFilter filter;
+    private final BatchReader reader = new BatchReader();
+    private final BatchRewriter rewriter;
+    /** The segments being read: one during the scan, later those that become one file. */
+    private final List<Segment> group = new ArrayList<>();
+
+    private int current;
+    private long groupEnd;
+    private boolean isScanning = true;
+    /** Null while nothing in the group has to change. */
+    private @Nullable CleanedSegment output;
+
+    /** Requires the flush lock. */
+    CompactionPass(
+            LogState state,
+            LogRetention retention,
+            ClosedSegments closedSegments,
+            RecordFilter filter,
+            long tombstonesBelow) {
+        this.state = state;
+        this.retention = retention;
+        this.closedSegments = closedSegments;
+        this.filter = filter;
+        this.tombstonesBelow = tombstonesBelow;
+        truncations = state.truncations();
+        rewriter = new BatchRewriter(reader, state.config().batchBytesMax());
+    }
+
+    /** Does a bounded amount of work, and returns false when the pass has ended. Call {@link #release} afterwards. */
+    public boolean step() throws IOException {
+        if (isCancelled() || (group.isEmpty() && !nextGroup())) {
+            return false;
+        }
+        final Segment segment = group.get(current);
+        try {
+            read(segment);
+        } catch (final IOException | RuntimeException e) {
+            synchronized (state.flushLock()) {
+                if (isGroupValid()) {
+                    failIfCorrupt(segment, e);
+                    throw e;
+                }
+            }
+            skipDeleted();
+            return true;
+        }
+        if (current == group.size()) {
+            finishGroup();
+        }
+        return true;
+    }
+
+    private void failIfCorrupt(Segment segment, Exception cause) {
+        if (cause instanceof InvalidBatchException invalid && !(cause instanceof MissingCodecException)) {
+            final StorageException unsupported = segment.unsupportedAt(reader.position());
+            if (unsupported != null) {
+                throw unsupported;
+            }
+            final CorruptLogException corruption =
+                    LogState.corrupt("file=" + segment.path() + ", position=" + reader.position(), invalid);
+            closedSegments.fail(segment, corruption);
+            throw corruption;
+        }
+    }
+
+    private boolean isCancelled() {
+        return state.isClosed()
+                || state.isFailed()
+                || state.truncations() != truncations
+                || !state.config().cleanupPolicy().compacts()
+                || state.tombstoneLimit() < tombstonesBelow;
+    }
+
+    private boolean isGroupValid() {
+        return !isCancelled() && closedSegments.holds(group.get(0));
+    }
+
+    private void skipDeleted() {
+        release(true);
+        groupEnd = group.get(0).baseOffset();
+        group.clear();
+    }
+
+    /** Selects the next group, or ends the pass and returns false. */
+    private boolean nextGroup() throws IOException {
+        synchronized (state.flushLock()) {
+            if (isCancelled()) {
+                return false;
+            }
+            final LogView view = state.view();
+            if (isScanning && groupEnd >= filter.endOffset()) {
+                isScanning = false;
+                groupEnd = 0;
+            }
+            final int first = view.floor(groupEnd);
+            final long base = view.segment(first).baseOffset();
+            if (base >= filter.endOffset()) {
+                state.removal().removeExpired();
+                state.storeCleanerCheckpoint(state.cleanerCheckpoint()
+                        .after(
+                                filter.endOffset(),
+                                filter.firstTombstone(),
+                                state.storeClock().nowMs()));
+                return false;
+            }
+            groupEnd = isScanning ? view.segment(first + 1).baseOffset() : mergeEnd(base);
+            for (int i = first; view.segment(i).baseOffset() < groupEnd; i++) {
+                group.add(view.segment(i));
+            }
+        }
+        begin(0);
+        return true;
+    }
+
+    private long mergeEnd(long baseOffset) {
+        final LogConfig config = state.config();
+        final long retentionMs =
+                config.cleanupPolicy().deletes() ? state.retentionRules().ageMaxMs() : Long.MAX_VALUE;
+        final LogFacts facts = retention.facts(state.storeClock().nowMs());
+        return CompactionPolicy.mergeEnd(facts, baseOffset, filter.endOffset(), config.segmentBytes(), retentionMs);
+    }
+
+    private void begin(int number) {
+        current = number;
+        if (number < group.size()) {
+            reader.begin(
+                    group.get(number),
+                    number + 1 < group.size() ? group.get(number + 1).baseOffset() : groupEnd);
+        }
+    }
+
+    private void read(Segment segment) throws IOException {
+        if (output == null && group.size() > 1) {
+            beginOutput();
+        }
+        final boolean isLast = group.stream().skip(current + 1L).allMatch(later -> later.size() == 0);
+        final long workLimit = reader.workBytes() + STEP_BYTES;
+        try (FileHandle file = state.files().fileSystem().open(segment.path(), OpenMode.READ)) {
+            while (reader.hasNext()) {
+                if (reader.workBytes() >= workLimit) {
+                    return;
+                }
+                reader.next(file);
+                if (!isScanning) {
+                    rewrite(filter.filter(reader, isLast && !reader.hasNext(), rewriter));
+                } else if (!filter.scan(reader)) {
+                    break;
+                }
+            }
+        }
+        begin(current + 1);
+    }
+
+    private void rewrite(RecordFilter.Verdict verdict) throws IOException {
+        if (output != null) {
+            rewriter.write(verdict, output);
+        } else if (verdict != RecordFilter.Verdict.COPY) {
+            beginOutput();
+        }
+    }
+
+    /** Creates the copy and reads the group from its start. */
+    private void beginOutput() throws IOException {
+        final long base = group.get(0).baseOffset();
+        final Path marker = state.files().path(base, SegmentFileName.TRUNCATED);
+        if (state.files().fileSystem().exists(marker)) {
+            // Recovery would apply the marker to the copy.
+            throw new IOException("an earlier truncation is incomplete: file=" + marker + "; open the log again");
+        }
+        output = new CleanedSegment(
+                state.files(), state.reserve(), base, state.config().segmentBytes());
+        begin(0);
+    }
+
+    private void finishGroup() throws IOException {
+        final CleanedSegment copy = output;
+        if (copy != null && !install(copy)) {
+            skipDeleted();
+        }
+        output = null;
+        group.clear();
+    }
+
+    /** Returns false if the group is no longer part of the log. */
+    private boolean install(CleanedSegment copy) throws IOException {
+        long modifiedMs = 0;
+        synchronized (state.flushLock()) {
+            if (!isGroupValid()) {
+                return false;
+            }
+            for (final Segment source : group) {
+                modifiedMs = Math.max(modifiedMs, state.files().fileSystem().lastModifiedMs(source.path()));
+            }
+        }
+        final Segment cleaned = copy.finish(modifiedMs);
+        boolean isSwapped = false;
+        try {
+            synchronized (state.flushLock()) {
+                if (isGroupValid()) {
+                    try {
+                        new SegmentSwap(state).run(group, groupEnd, copy.path(), cleaned);
+                    } finally {
+                        isSwapped = state.view().contains(cleaned);
+                    }
+                }
+            }
+        } finally {
+            if (isSwapped) {
+                retention.merged(group);
+                // Outside the lock: unmapping a deleted file frees its blocks, which would delay flushes.
+                for (final Segment source : group) {
+                    source.retire();
+                }
+            }
+        }
+        return isSwapped;
+    }
+
+    /** Closes an unfinished copy, and optionally deletes it. */
+    public void release(boolean deletes) {
+        final CleanedSegment copy = output;
+        output = null;
+        if (copy != null) {
+            try {
+                copy.close();
+                if (deletes) {
+                    state.files().fileSystem().delete(copy.path());
+                }
+            } catch (final IOException e) {
+                // The next open of the log deletes temporary files.
+            }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.Log;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.compaction.CompactionPolicy;
+import io.tidemark.log.compaction.KeyMap;
+import io.tidemark.log.compaction.RecordFilter;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.recovery.CleanerCheckpoint;
+import io.tidemark.log.segment.LogView;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the compaction passes of one log. Maintenance thread only, unless stated otherwise. */
+public final class LogCleaner {
+    private static final long RETRY_MS = 30_000;
+
+    private final Log log;
+    private final LogState state;
+    private final LogRetention retention;
+    private final ClosedSegments closedSegments;
+    private long retryAtMs = Long.MIN_VALUE;
+    /** Guarded by the flush lock. */
+    private boolean hasCheckpoint;
+
+    LogCleaner(Log log, LogState state, LogRetention retention, ClosedSegments closedSegments) {
+        this.log = log;
+        this.state = state;
+        this.retention = retention;
+        this.closedSegments = closedSegments;
+    }
+
+    /** Whether background compaction applies to the log now. */
+    public boolean isEnabled(long nowMs) {
+        return state.config().cleanupPolicy().compacts() && nowMs >= retryAtMs;
+    }
+
+    /** Returns the pass that is due, or null. The dirty ratio is ignored until {@code forcedBelow} is cleaned. */
+    public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow) throws IOException {
+        synchronized (state.flushLock()) {
+            if (state.isClosed()
+                    || state.isFailed()
+                    || !state.config().cleanupPolicy().compacts()) {
+                return null;
+            }
+            createCheckpoint();
+            final long nowMs = state.storeClock().nowMs();
+            final LogView view = state.view();
+            final CompactionPolicy.Plan plan = CompactionPolicy.plan(
+                    retention.facts(nowMs),
+                    state.config(),
+                    state.cleanerCheckpoint(),
+                    new CompactionPolicy.Limits(stableOffset(view), state.tombstoneLimit()),
+                    log.cleanedOffset() < forcedBelow,
+                    nowMs);
+            if (plan == null) {
+                return null;
+            }
+            final RecordFilter filter = new RecordFilter(
+                    plan,
+                    view.startOffset(),
+                    new KeyMap(memoryBytes, state.clock().nanoTime()),
+                    batch -> state.transactions().isAborted(log, view.generation(), batch));
+            return new CompactionPass(state, retention, closedSegments, filter, plan.tombstonesBelow());
+        }
+    }
+
+    /** A record may supersede another only once it is committed and flushed, and its file is final. */
+    private long stableOffset(LogView view) {
+        int count = 0;
+        while (count < view.segmentCount() - 1
+                && view.segment(count).isSealed()
+                && !state.cleanup().isPending(view.segment(count).path())) {
+            count++;
+        }
+        return Math.min(
+                view.segment(count).baseOffset(),
+                Math.min(state.flushedOffset(), state.retentionLimit().getAsLong()));
+    }
+
+    /**
+     * The file also tells offline tools to expect gaps, which a follower has before its first pass. Any thread, under
+     * the flush lock.
+     */
+    void createCheckpoint() throws IOException {
+        if (!hasCheckpoint && state.config().cleanupPolicy().compacts()) {
+            try {
+                if (state.cleanerCheckpoint().cleanedOffset() == 0) {
+                    state.storeCleanerCheckpoint(CleanerCheckpoint.EMPTY);
+                }
+                hasCheckpoint = true;
+            } catch (final NoSpaceException | NoDescriptorException e) {
+                // Retried by the next call.
+            }
+        }
+    }
+
+    /** Rolls the log and compacts it to its present end, as far as the limits allow. */
+    public void compactNow(long memoryBytes) {
+        final long endOffset = log.logEndOffset();
+        prepare();
+        try {
+            do {
+                final CompactionPass pass = begin(memoryBytes, endOffset);
+                if (pass == null) {
+                    break;
+                }
+                runToEnd(pass);
+            } while (log.cleanedOffset() < endOffset);
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            throw new DiskFullException(problem(e) + "; free some space or file descriptors and try again", e);
+        } catch (final IOException | InternalError e) {
+            throw new StorageException(problem(e) + "; check the disk", e);
+        }
+        state.requireWritable();
+    }
+
+    private void prepare() {
+        final LogMaintenance maintenance = LogMaintenance.of(log);
+        maintenance.rollIfDue(true, state.storeClock().nowMs());
+        log.flush();
+        try {
+            maintenance.run(state.storeClock().nowMs());
+            state.cleanup().run(state.files().directory());
+        } catch (final NoDescriptorException e) {
+            throw state.noDescriptor("log was not compacted", e);
+        } catch (final IOException | InternalError e) {
+            throw state.fail("maintenance failed", e);
+        }
+    }
+
+    private static void runToEnd(CompactionPass pass) throws IOException {
+        try {
+            boolean isRunning = true;
+            while (isRunning) {
+                isRunning = pass.step();
+            }
+        } finally {
+            pass.release(true);
+        }
+    }
+
+    /** Reports the failure of a background pass and delays the next. */
+    public void retryLater(Throwable cause, long nowMs) {
+        retryAtMs = nowMs + RETRY_MS;
+        // Initializing a logger opens files.
+        if (!state.isFailed() && !state.isClosed() && !NoDescriptorException.explains(cause)) {
+            System.getLogger(Log.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            problem(cause) + "; the log keeps growing until a retry succeeds");
+        }
+    }
+
+    private String problem(Throwable cause) {
+        return "compaction failed: log=" + state.partition() + ", directory="
+                + state.files().directory() + ", cause=" + cause;
+    }
+}

@@ -1,0 +1,77 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.recovery.MergeMarker;
+import io.tidemark.log.recovery.ProducerSnapshot;
+import io.tidemark.log.segment.Segment;
+import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.segment.SegmentFileName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Replaces consecutive closed segments with their compacted copy. Renaming the copy over the first is the commit point;
+ * see {@link MergeMarker}. Leases keep the old files mapped. Requires the flush lock.
+ */
+final class SegmentSwap {
+    private final LogState state;
+    private final SegmentDirectory logDir;
+    private final SnapshotFiles snapshots;
+
+    SegmentSwap(LogState state) {
+        this.state = state;
+        logDir = state.files();
+        snapshots = new SnapshotFiles(state);
+    }
+
+    /** The caller retires the sources. An error that leaves the state of the directory unknown fails the log. */
+    void run(List<Segment> sources, long endOffset, Path copy, Segment cleaned) throws IOException {
+        final MergeMarker marker = new MergeMarker(cleaned.baseOffset(), endOffset);
+        state.removal().removeExpired();
+        final ProducerSnapshot snapshot = snapshots.takeForRewrite(cleaned.baseOffset(), endOffset);
+        boolean isRenamed = false;
+        try {
+            // From here on, readers of the sources open and write no files.
+            sources.forEach(Segment::hold);
+            for (final String suffix :
+                    List.of(SegmentFileName.SUMMARY, SegmentFileName.INDEX, SegmentFileName.TIME_INDEX)) {
+                logDir.fileSystem().delete(logDir.path(cleaned.baseOffset(), suffix));
+            }
+            if (sources.size() > 1) {
+                state.removal().completeLater(marker, List.of());
+                marker.write(logDir);
+            } else {
+                logDir.fileSystem().syncDirectory(logDir.directory());
+            }
+            logDir.fileSystem().rename(copy, cleaned.path());
+            isRenamed = true;
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            throw e;
+        } catch (final IOException e) {
+            throw state.fail("compacted segment cannot be installed", e);
+        } finally {
+            if (!isRenamed) {
+                sources.forEach(Segment::cancelHold);
+            }
+        }
+        state.removal()
+                .completeLater(
+                        marker,
+                        sources.stream().skip(1).map(Segment::baseOffset).toList());
+        state.replaceSegments(sources.size(), cleaned);
+        try {
+            state.removal().removeExpired();
+        } catch (final NoDescriptorException e) {
+            // Maintenance completes the removal, and indexes are rebuilt on demand.
+            return;
+        } catch (final IOException e) {
+            throw state.fail("compacted segments cannot be removed", e);
+        }
+        cleaned.seal();
+        if (snapshot != null) {
+            snapshots.writeWithNewProof(snapshot);
+        }
+    }
+}

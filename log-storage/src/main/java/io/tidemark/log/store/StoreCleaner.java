@@ -1,0 +1,87 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.core.CompactionPass;
+import io.tidemark.log.core.LogCleaner;
+import io.tidemark.log.core.LogMaintenance;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compacts the logs of a store in turn, one at a time, so that there is only one key map. Thread-safe; the monitor is
+ * taken after the store's maintenance lock and before any flush lock.
+ */
+public final class StoreCleaner {
+    private static final long CHECK_INTERVAL_MS = 1_000;
+
+    private final long memoryBytes;
+    private final long intervalMs;
+    private long checkAtMs = Long.MIN_VALUE;
+    private int turn;
+    private @Nullable Running running;
+
+    private record Running(LogCleaner cleaner, CompactionPass pass) {}
+
+    public StoreCleaner(LogStoreConfig config) {
+        memoryBytes = config.cleanerMemoryBytes();
+        intervalMs = Math.min(CHECK_INTERVAL_MS, config.retentionInterval().toMillis());
+    }
+
+    /** Starts a pass that is due, or runs one step of the current pass. Returns the number of work items. */
+    public synchronized int run(List<Log> logs, long nowMs) {
+        final Running current = running;
+        if (current == null) {
+            return nowMs < checkAtMs ? 0 : beginNext(logs, nowMs);
+        }
+        try {
+            if (!current.pass.step()) {
+                stop(true);
+            }
+        } catch (final IOException | RuntimeException | InternalError | OutOfMemoryError e) {
+            stop(true);
+            current.cleaner.retryLater(e, nowMs);
+        }
+        return 1;
+    }
+
+    private int beginNext(List<Log> logs, long nowMs) {
+        int work = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            turn = (turn + 1) % logs.size();
+            final LogMaintenance log = LogMaintenance.of(logs.get(turn));
+            if (!log.cleaner().isEnabled(nowMs)) {
+                continue;
+            }
+            try {
+                work += log.rollIfDue(false, nowMs);
+                final CompactionPass pass = log.cleaner().begin(memoryBytes, 0);
+                if (pass != null) {
+                    running = new Running(log.cleaner(), pass);
+                    return work + 1;
+                }
+            } catch (final IOException | StorageException e) {
+                log.cleaner().retryLater(e, nowMs);
+            }
+        }
+        checkAtMs = nowMs + intervalMs;
+        return work;
+    }
+
+    /** Compacts a log on the calling thread, in place of the current pass. */
+    public synchronized void compactNow(Log log) {
+        stop(true);
+        LogMaintenance.of(log).cleaner().compactNow(memoryBytes);
+    }
+
+    /** Ends the current pass, if any. Segments that it has replaced stay compacted. */
+    public synchronized void stop(boolean deletesCopy) {
+        final Running current = running;
+        running = null;
+        if (current != null) {
+            current.pass.release(deletesCopy);
+        }
+    }
+}
