@@ -23,6 +23,10 @@
       <property name="checks" value="ParameterNumber"/>
       <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='LogStoreConfig' or @text='BrokerConfig']"/>
     </module>
+    <module name="SuppressionXpathSingleFilter">
+      <property name="checks" value="ParameterNumber"/>
+      <property name="query" value="//CTOR_DEF/IDENT[@text='ProducerConfig']"/>
+    </module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>
     <!-- Methods need javadoc only in the API packages. -->

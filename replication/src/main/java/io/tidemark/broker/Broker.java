@@ -240,7 +240,7 @@ public final class Broker implements AutoCloseable {
 
     private void stop(boolean isClean) {
         lifecycle.requireCloser();
-        clients.close();
+        clients.close(isClean);
         synchronized (closeLock) {
             if (!isClosed) {
                 isClosed = true;

@@ -39,12 +39,16 @@ final class EmbeddedClients {
     }
 
     /** Holds no lock while it waits: a callback of one of the clients may be closing the broker too. */
-    void close() {
+    void close(boolean isClean) {
         List<TidemarkClient> open;
         synchronized (this) {
             closed = true;
             open = List.copyOf(clients);
             clients.clear();
+        }
+        // An invoked broker makes no progress while its host is in this call.
+        if (isClean && broker.threading() == ThreadingMode.DEDICATED) {
+            TidemarkClient.drain(open);
         }
         open.forEach(TidemarkClient::stop);
     }

@@ -2,6 +2,8 @@ package io.tidemark.client;
 
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.log.JvmFlags;
+import java.time.Duration;
+import java.util.Properties;
 
 /**
  * A client of a cluster: one thread and its connections, shared by the producers, consumers and the admin opened from
@@ -51,6 +53,17 @@ public interface Client extends AutoCloseable {
     }
 
     /**
+     * Connects to the target in the key {@code bootstrap.servers}.
+     *
+     * @param properties that key, and those of {@link ClientConfig#from}
+     * @return the client, to be closed by the caller
+     * @throws IllegalArgumentException if the target is missing or a value is invalid
+     */
+    static Client connect(Properties properties) {
+        return connect(new ClientProperties(properties).require("bootstrap.servers"), ClientConfig.from(properties));
+    }
+
+    /**
      * Opens a producer with the default configuration.
      *
      * @return the producer; closing the client closes it
@@ -89,10 +102,20 @@ public interface Client extends AutoCloseable {
     Admin admin();
 
     /**
-     * Closes the consumers, the producers, the connections and the client thread, in that order. Incomplete sends fail
-     * with {@link ClientClosedException}; flush first to wait for them. Idempotent, and takes at most a few seconds.
-     * Must not be called from a callback.
+     * Calls {@link #close(Duration)} with 5 seconds.
      */
     @Override
     void close();
+
+    /**
+     * Flushes and closes the producers, and waits until the brokers have read what was sent with {@link Acks#NONE}.
+     * Then closes the consumers, the connections and the client thread. A callback that still blocks is interrupted,
+     * and delays the return by 4 seconds at most. Idempotent. Must not be called from a callback. The default method,
+     * which serves other implementations, calls {@link #close()}.
+     *
+     * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
+     */
+    default void close(Duration timeout) {
+        close();
+    }
 }

@@ -3,7 +3,11 @@ package io.tidemark.client;
 import io.tidemark.coordination.CoordinationSecurity;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
 
 /**
  * The immutable configuration of a {@link Client}. Create one with {@link #builder()}.
@@ -15,9 +19,39 @@ import java.util.List;
  */
 public record ClientConfig(
         Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
+    /** Rejects null values. {@link Builder#build} also checks the ranges. */
+    public ClientConfig {
+        Objects.requireNonNull(connectTimeout, "connectTimeout");
+        Objects.requireNonNull(requestTimeout, "requestTimeout");
+        Objects.requireNonNull(coordinationSecurity, "coordinationSecurity");
+    }
+
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
+    }
+
+    /**
+     * Reads a configuration from Kafka's keys, such as {@code request.timeout.ms}. Other keys are ignored, so that one
+     * file can configure a client, a producer and a consumer.
+     *
+     * @throws IllegalArgumentException listing every invalid value
+     */
+    public static ClientConfig from(Properties properties) {
+        final ClientProperties source = new ClientProperties(properties);
+        final Builder builder = builder();
+        source.millis("socket.connection.setup.timeout.ms", builder::connectTimeout);
+        source.millis("request.timeout.ms", builder::requestTimeout);
+        final Map<String, String> security = new HashMap<>();
+        for (String name : CoordinationSecurity.SETTINGS) {
+            source.text("coordination." + name, text -> security.put(name, text));
+        }
+        try {
+            builder.coordinationSecurity(CoordinationSecurity.from(security));
+        } catch (IllegalArgumentException e) {
+            source.problems().add("coordination security: " + e.getMessage());
+        }
+        return builder.build(source.problems());
     }
 
     /** Builds the configuration. Not thread-safe. */
@@ -30,19 +64,19 @@ public record ClientConfig(
 
         /** Sets the maximum time to reach the first broker. Must be positive; default 10 s. */
         public Builder connectTimeout(Duration value) {
-            connectTimeout = value;
+            connectTimeout = Objects.requireNonNull(value, "connectTimeout");
             return this;
         }
 
         /** Sets the maximum wait for a reply or an {@link Admin} call. Must be positive; default 30 s. */
         public Builder requestTimeout(Duration value) {
-            requestTimeout = value;
+            requestTimeout = Objects.requireNonNull(value, "requestTimeout");
             return this;
         }
 
         /** Sets the credentials and TLS settings for the coordination service. Default: neither. */
         public Builder coordinationSecurity(CoordinationSecurity value) {
-            coordinationSecurity = value;
+            coordinationSecurity = Objects.requireNonNull(value, "coordinationSecurity");
             return this;
         }
 
@@ -52,7 +86,10 @@ public record ClientConfig(
          * @throws IllegalArgumentException listing every invalid value
          */
         public ClientConfig build() {
-            List<String> problems = new ArrayList<>();
+            return build(new ArrayList<>());
+        }
+
+        private ClientConfig build(List<String> problems) {
             if (connectTimeout.isNegative() || connectTimeout.isZero()) {
                 problems.add("connectTimeout=" + connectTimeout + ", allowed: above zero");
             }

@@ -3,8 +3,8 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 
 /**
- * A send was not acknowledged within the delivery timeout, or its outcome can no longer be determined. The record may
- * be stored unless {@link #outcomeUnknown()} is false.
+ * A send was not acknowledged within the delivery timeout or the retry limit, or its outcome can no longer be
+ * determined. The record may be stored unless {@link #outcomeUnknown()} is false.
  */
 public final class DeliveryTimeoutException extends TidemarkException {
     private static final long serialVersionUID = 1L;

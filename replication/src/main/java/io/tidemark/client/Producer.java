@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import io.tidemark.log.RecordHeaders;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
@@ -72,7 +73,7 @@ public interface Producer extends AutoCloseable {
 
     /**
      * Sends a record to the partition selected by the murmur2 hash of its key, as Kafka's producer does. Records
-     * without a key go round-robin to the partitions that have a leader.
+     * without a key go round-robin to the partitions that have a leader. A {@link Partitioner} replaces both rules.
      *
      * @param topic the topic name
      * @param key the key, or null
@@ -80,7 +81,8 @@ public interface Producer extends AutoCloseable {
      * @return completed by the client's thread; fails with {@link UnknownTopicException} if the topic is unknown
      * @throws BackPressureException if the buffer stays full for the block timeout; the record is not sent
      * @throws ClientClosedException if the producer or its client is closed
-     * @throws IllegalArgumentException if the record exceeds the batch size
+     * @throws IllegalArgumentException if the record exceeds 15 MiB; a smaller one above the
+     *     broker's limit fails the future with {@code BATCH_TOO_LARGE}
      */
     CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value);
 
@@ -95,7 +97,7 @@ public interface Producer extends AutoCloseable {
      * @throws BackPressureException if the buffer stays full for the block timeout; the record is not sent
      * @throws ClientClosedException if the producer or its client is closed
      * @throws IllegalArgumentException if the topic has no such partition, or the
-     *     record exceeds the batch size; the record is not sent
+     *     record exceeds 15 MiB; the record is not sent
      */
     CompletableFuture<RecordPosition> send(String topic, int partition, byte @Nullable [] key, byte @Nullable [] value);
 
@@ -401,8 +403,9 @@ public interface Producer extends AutoCloseable {
 
     /**
      * Flushes and closes the producer, within the delivery timeout. Idempotent. No send completes after this method
-     * returns, even if several threads call it. The client stays open; closing the client instead fails incomplete
-     * sends with {@link ClientClosedException}.
+     * returns, even if several threads call it. The client stays open. If one callback blocks the client thread for
+     * the delivery timeout (at least 2 and at most 10 seconds), this logs a warning and returns, and the producer
+     * closes in the background.
      *
      * @throws IllegalStateException if called from a callback, which would deadlock; the producer stays open
      * @throws TidemarkException if the wait is interrupted; the producer then delivers its records and closes in the
@@ -410,4 +413,15 @@ public interface Producer extends AutoCloseable {
      */
     @Override
     void close();
+
+    /**
+     * Like {@link #close()}, with a limit on the flush. In a callback it returns at once, and the producer closes in
+     * the background. The default method, which serves producers other than those of a {@link Client}, calls {@link
+     * #close()}.
+     *
+     * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
+     */
+    default void close(Duration timeout) {
+        close();
+    }
 }

@@ -3,7 +3,13 @@ package io.tidemark.client;
 import io.tidemark.log.Compression;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable configuration of a {@link Producer}. Create one with {@link #builder()}.
@@ -11,12 +17,14 @@ import java.util.List;
  * @param acks the required acknowledgement; default ALL
  * @param deliveryTimeout the maximum time from a send to its completion, including retries; default 2 min
  * @param linger how long a batch waits for more records; default 0, because batches also fill while five are in flight
- * @param batchBytes the maximum size of a batch, and so of a record with its overhead; default 64 KiB
+ * @param batchBytes the size of a batch, which only a single record may exceed; default 64 KiB
  * @param bufferBytes the memory for incomplete sends; default 32 MiB
  * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s
  * @param idempotent whether retried batches are deduplicated; applies only with acks ALL; default true
  * @param compression the codec, applied on the client thread; default NONE. A batch that would not shrink is sent
  *     uncompressed. SNAPPY, LZ4 and ZSTD need their libraries on producers, brokers and consumers
+ * @param retries how often a failed batch is sent again within the delivery timeout; default {@code Integer.MAX_VALUE}
+ * @param partitioner selects partitions in place of the key's hash and round-robin; default null
  */
 public record ProducerConfig(
         Acks acks,
@@ -26,10 +34,86 @@ public record ProducerConfig(
         long bufferBytes,
         Duration blockTimeout,
         boolean idempotent,
-        Compression compression) {
+        Compression compression,
+        int retries,
+        @Nullable Partitioner partitioner) {
+    /** Rejects null values. {@link Builder#build} also checks the ranges. */
+    public ProducerConfig {
+        Objects.requireNonNull(acks, "acks");
+        Objects.requireNonNull(deliveryTimeout, "deliveryTimeout");
+        Objects.requireNonNull(linger, "linger");
+        Objects.requireNonNull(blockTimeout, "blockTimeout");
+        Objects.requireNonNull(compression, "compression");
+    }
+
+    /** Creates a configuration without a retry limit or a custom partitioner. */
+    public ProducerConfig(
+            Acks acks,
+            Duration deliveryTimeout,
+            Duration linger,
+            int batchBytes,
+            long bufferBytes,
+            Duration blockTimeout,
+            boolean idempotent,
+            Compression compression) {
+        this(
+                acks,
+                deliveryTimeout,
+                linger,
+                batchBytes,
+                bufferBytes,
+                blockTimeout,
+                idempotent,
+                compression,
+                Integer.MAX_VALUE,
+                null);
+    }
+
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();
+    }
+
+    /**
+     * Reads a configuration from Kafka's keys, such as {@code linger.ms}. Other keys are ignored, so that one
+     * file can configure a client, a producer and a consumer.
+     *
+     * @throws IllegalArgumentException listing every invalid value
+     */
+    public static ProducerConfig from(Properties properties) {
+        final ClientProperties source = new ClientProperties(properties);
+        final Builder builder = builder();
+        source.choice(
+                "acks",
+                Map.of(
+                        "0",
+                        Acks.NONE,
+                        "none",
+                        Acks.NONE,
+                        "1",
+                        Acks.LEADER,
+                        "leader",
+                        Acks.LEADER,
+                        "-1",
+                        Acks.ALL,
+                        "all",
+                        Acks.ALL),
+                builder::acks);
+        source.millis("delivery.timeout.ms", builder::deliveryTimeout);
+        source.millis("linger.ms", builder::linger);
+        source.millis("max.block.ms", builder::blockTimeout);
+        source.text("batch.size", text -> builder.batchBytes(Integer.parseInt(text)));
+        source.text("buffer.memory", text -> builder.bufferBytes(Long.parseLong(text)));
+        source.text("message.send.max.retries", text -> builder.retries(Integer.parseInt(text)));
+        source.text("retries", text -> builder.retries(Integer.parseInt(text)));
+        source.choice("enable.idempotence", Map.of("true", true, "false", false), builder::idempotent);
+        final Map<String, Compression> codecs = new HashMap<>();
+        for (Compression codec : Compression.values()) {
+            codecs.put(codec.name().toLowerCase(Locale.ROOT), codec);
+        }
+        source.choice("compression.type", codecs, builder::compression);
+        source.instance("partitioner.class", Partitioner.class, builder::partitioner);
+        return builder.build(source.problems());
     }
 
     /** Builds the configuration. Not thread-safe. */
@@ -42,28 +126,30 @@ public record ProducerConfig(
         private Duration blockTimeout = Duration.ofSeconds(60);
         private boolean idempotent = true;
         private Compression compression = Compression.NONE;
+        private int retries = Integer.MAX_VALUE;
+        private @Nullable Partitioner partitioner;
 
         private Builder() {}
 
         /** Sets the required acknowledgement. Default {@link Acks#ALL}. */
         public Builder acks(Acks value) {
-            acks = value;
+            acks = Objects.requireNonNull(value, "acks");
             return this;
         }
 
         /** Sets the maximum time from a send to its completion, including retries. Default 2 min. */
         public Builder deliveryTimeout(Duration value) {
-            deliveryTimeout = value;
+            deliveryTimeout = Objects.requireNonNull(value, "deliveryTimeout");
             return this;
         }
 
-        /** Sets how long a batch waits for more records. Default 0. */
+        /** Sets how long a batch waits for more records, capped at half the delivery timeout. Default 0. */
         public Builder linger(Duration value) {
-            linger = value;
+            linger = Objects.requireNonNull(value, "linger");
             return this;
         }
 
-        /** Sets the maximum size of a batch, and so of a record with its overhead: 1 KiB to 8 MiB, default 64 KiB. */
+        /** Sets the size of a batch, which only a single record may exceed: 1 KiB to 8 MiB, default 64 KiB. */
         public Builder batchBytes(int value) {
             batchBytes = value;
             return this;
@@ -77,7 +163,7 @@ public record ProducerConfig(
 
         /** Sets how long a send may block for memory or a topic's first metadata. Default 60 s. */
         public Builder blockTimeout(Duration value) {
-            blockTimeout = value;
+            blockTimeout = Objects.requireNonNull(value, "blockTimeout");
             return this;
         }
 
@@ -89,7 +175,22 @@ public record ProducerConfig(
 
         /** Sets the compression codec. Default {@code NONE}. */
         public Builder compression(Compression value) {
-            compression = value;
+            compression = Objects.requireNonNull(value, "compression");
+            return this;
+        }
+
+        /**
+         * Limits how often a failed batch is sent again; its records then fail as at the delivery timeout. Waiting for
+         * a leader or a connection is not an attempt. Default: no limit.
+         */
+        public Builder retries(int value) {
+            retries = value;
+            return this;
+        }
+
+        /** Sets the partitioner for records that name no partition, or null for the default rules. */
+        public Builder partitioner(@Nullable Partitioner value) {
+            partitioner = value;
             return this;
         }
 
@@ -99,7 +200,10 @@ public record ProducerConfig(
          * @throws IllegalArgumentException listing every invalid value
          */
         public ProducerConfig build() {
-            List<String> problems = new ArrayList<>();
+            return build(new ArrayList<>());
+        }
+
+        private ProducerConfig build(List<String> problems) {
             if (deliveryTimeout.isNegative()) {
                 problems.add("deliveryTimeout=" + deliveryTimeout + ", allowed: zero or more");
             }
@@ -115,11 +219,23 @@ public record ProducerConfig(
             if (blockTimeout.isNegative()) {
                 problems.add("blockTimeout=" + blockTimeout + ", allowed: zero or more");
             }
+            if (retries < 0) {
+                problems.add("retries=" + retries + ", allowed: zero or more");
+            }
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ProducerConfig: " + String.join("; ", problems));
             }
             return new ProducerConfig(
-                    acks, deliveryTimeout, linger, batchBytes, bufferBytes, blockTimeout, idempotent, compression);
+                    acks,
+                    deliveryTimeout,
+                    linger,
+                    batchBytes,
+                    bufferBytes,
+                    blockTimeout,
+                    idempotent,
+                    compression,
+                    retries,
+                    partitioner);
         }
     }
 }

@@ -156,6 +156,7 @@ final class RequestDispatcher {
                 .code(code.code())
                 .brokerId(context.config().brokerId())
                 .incarnation(known == null ? -1 : known.incarnation())
+                .batchBytesMax(context.config().batchBytesMax())
                 .clusterId(clusterId)
                 .message(message);
         source.send(writer.buffer(), 0, writer.length());

@@ -19,7 +19,7 @@ public final class Schema {
     private Schema(int version) {
         this.version = version;
         message(0, shape("Hello", 25).data("clusterId"));
-        message(0, shape("HelloReply", 14).data("clusterId", "message"));
+        message(0, shape("HelloReply", 14).data("clusterId", "message").since(1).fields(4));
         message(0, shape("ProduceRequest", 37));
         message(0, shape("ProduceReply", 26).data("message"));
         message(

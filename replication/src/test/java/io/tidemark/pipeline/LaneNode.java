@@ -101,7 +101,14 @@ final class LaneNode {
 
     LaneContext context() {
         LaneConfig config = new LaneConfig(
-                id, 0, "node" + id, 0, LagLimit.ofTime(LaneCluster.LAG_NS), settings.limits(), settings.fetch());
+                id,
+                0,
+                "node" + id,
+                0,
+                LagLimit.ofTime(LaneCluster.LAG_NS),
+                settings.limits(),
+                settings.fetch(),
+                1 << 20);
         return new LaneContext(
                 config,
                 name -> {

@@ -56,8 +56,8 @@ final class AdminCall extends Call<AdminReply> {
 
     @Override
     void encode(MessageWriter writer, long correlationId) {
-        unresolved.incrementAndGet();
         command.encode(writer, correlationId);
+        unresolved.incrementAndGet();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tidemark.wire.AdminSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -15,7 +16,26 @@ import java.util.UUID;
 final class AdminRequests {
     static final int ALL_PARTITIONS = -1;
 
+    /** Far above any valid name or value. Replies quote them, and must fit into a frame. */
+    private static final int TEXT_LENGTH_MAX = 4096;
+
     private AdminRequests() {}
+
+    /** Rejects huge text, and null, which would be encoded as empty text and so reset a setting. */
+    static void check(AdminCommand command) {
+        checkText("topic", command.topic());
+        command.targets().forEach(target -> checkText("topic", target.topic()));
+        command.settings().forEach((key, value) -> {
+            checkText("setting", key);
+            checkText(key, value);
+        });
+    }
+
+    private static void checkText(String name, String text) {
+        if (Objects.requireNonNull(text, name).length() > TEXT_LENGTH_MAX) {
+            throw new IllegalArgumentException(name + " is too long: length=" + text.length());
+        }
+    }
 
     static AdminCommand partitions(AdminOperation operation, List<AdminCommand.Target> targets, int timeoutMs) {
         return new AdminCommand(operation.code(), timeoutMs, "", Map.of(), targets);

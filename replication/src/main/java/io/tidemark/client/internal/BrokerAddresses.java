@@ -11,6 +11,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -35,10 +36,13 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
     }
 
     private static BrokerAddresses registered(String uri, ClientConfig config) {
+        // A coordination back end accepts 1 ms to 1 hour.
+        final Duration timeout =
+                Duration.ofMillis(Math.max(1, Math.min(Duration.ofHours(1).toMillis(), timeoutMs(config))));
         final CoordinationConfig times = config.coordinationSecurity()
                 .applyTo(CoordinationConfig.builder()
-                        .operationTimeout(config.connectTimeout())
-                        .connectTimeout(config.connectTimeout())
+                        .operationTimeout(timeout)
+                        .connectTimeout(timeout)
                         .clientName("tidemark-client"))
                 .build();
         final List<HostPort> addresses = new ArrayList<>();
@@ -75,7 +79,11 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
 
     private static BrokersUnreachableException unreachable(String uri, ClientConfig config, String cause) {
         return new BrokersUnreachableException("no broker found: coordination=" + uri + ", connectTimeoutMs="
-                + config.connectTimeout().toMillis() + ", cause=" + cause
+                + timeoutMs(config) + ", cause=" + cause
                 + "; check that the coordination service and the brokers are running");
+    }
+
+    private static long timeoutMs(ClientConfig config) {
+        return Deadlines.durationNs(config.connectTimeout()) / 1_000_000L;
     }
 }

@@ -48,6 +48,7 @@ final class BrokerConnection implements ConnectionHandler {
     private final Transport transport;
     private final long connectTimeoutNs;
     private final ClusterBinding cluster;
+    private final BatchLimit batchLimit;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Long2ObjectHashMap<Waiting> waiting = new Long2ObjectHashMap<>();
@@ -58,13 +59,23 @@ final class BrokerConnection implements ConnectionHandler {
     private long nowNs;
     private long retryAtNs;
     private int peerVersion;
+    private int batchBytesMax;
+    private boolean hasUnconfirmedWrites;
+    private long confirmationId;
     private boolean paused;
     private boolean dirty;
     private boolean silent;
     private String lastFailure = "not tried yet";
 
     /** {@code connectTimeoutNs} covers both connecting and the handshake. */
-    BrokerConnection(HostPort address, int lane, Transport transport, long connectTimeoutNs, ClusterBinding cluster) {
+    BrokerConnection(
+            HostPort address,
+            int lane,
+            Transport transport,
+            long connectTimeoutNs,
+            ClusterBinding cluster,
+            BatchLimit batchLimit) {
+        this.batchLimit = batchLimit;
         this.cluster = cluster;
         this.address = address;
         this.lane = lane;
@@ -110,6 +121,11 @@ final class BrokerConnection implements ConnectionHandler {
         return peerVersion;
     }
 
+    /** Returns the size above which this broker is certain to reject a batch. Known after the handshake. */
+    int batchBytesMax() {
+        return batchBytesMax;
+    }
+
     int lane() {
         return lane;
     }
@@ -150,11 +166,30 @@ final class BrokerConnection implements ConnectionHandler {
 
     private void sent(long correlationId, long deadlineNs, @Nullable ReplyHandler handler) {
         dirty = true;
+        hasUnconfirmedWrites |= handler == null;
         if (handler != null) {
             waiting.put(
                     correlationId,
                     new Waiting(handler, Deadlines.after(nowNs, handler.expectedWaitNs() + OVERDUE_NS), deadlineNs));
         }
+    }
+
+    /**
+     * Returns whether the broker has read all requests that get no reply, or the connection is gone. A broker reads in
+     * order, so the reply to a later request proves it. An empty send buffer would not: closing a socket with unread
+     * input resets the connection, which discards what the kernel still holds.
+     */
+    boolean confirmWrites() {
+        if (hasUnconfirmedWrites) {
+            hasUnconfirmedWrites = false;
+            confirmationId = nextCorrelationId();
+            final long neverNs = Deadlines.after(nowNs, Deadlines.FOREVER_NS);
+            // Any name will do. No name would ask for all topics.
+            final MetadataCall call = new MetadataCall(List.of("-"), 0, neverNs);
+            call.encode(writer, confirmationId);
+            request(confirmationId, writer, neverNs, call);
+        }
+        return !waiting.containsKey(confirmationId);
     }
 
     void flush() {
@@ -223,6 +258,7 @@ final class BrokerConnection implements ConnectionHandler {
         state = State.IDLE;
         silent = false;
         dirty = false;
+        hasUnconfirmedWrites = false;
         lastFailure = reason;
         paused = true;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
@@ -288,6 +324,9 @@ final class BrokerConnection implements ConnectionHandler {
             return;
         }
         peerVersion = reply.actingVersion();
+        final boolean hasLimit = reply.batchBytesMax() > 0;
+        batchBytesMax = hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;
+        batchLimit.report(reply.brokerId(), hasLimit ? batchBytesMax : BatchLimit.DEFAULT_BYTES);
         state = State.READY;
         paused = false;
         pauseNs = PAUSE_MIN_NS;

@@ -23,6 +23,7 @@ final class BrokerConnections {
     private final Transport transport;
     private final long connectTimeoutNs;
     private final ClusterBinding cluster;
+    private final BatchLimit batchLimit = new BatchLimit();
     private boolean bootstrapStarted;
     private long tryAllAtNs;
     private int turn;
@@ -49,7 +50,7 @@ final class BrokerConnections {
     private BrokerConnection connection(HostPort address, int lane, int index) {
         return connections.computeIfAbsent(
                 new Target(address, lane, index),
-                missing -> new BrokerConnection(address, lane, transport, connectTimeoutNs, cluster));
+                missing -> new BrokerConnection(address, lane, transport, connectTimeoutNs, cluster, batchLimit));
     }
 
     /** Returns the given connection if it has room for a long poll, or else another to the same lane. */
@@ -105,6 +106,20 @@ final class BrokerConnections {
                 return;
             }
         }
+    }
+
+    /** Thread-safe. */
+    BatchLimit batchLimit() {
+        return batchLimit;
+    }
+
+    /** See {@link BrokerConnection#confirmWrites}. */
+    boolean confirmWrites() {
+        boolean confirmed = true;
+        for (BrokerConnection connection : connections.values()) {
+            confirmed &= connection.confirmWrites();
+        }
+        return confirmed;
     }
 
     void flush() {

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
+import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +28,23 @@ final class Calls {
     void tick(MetadataSnapshot view, long nowNs) {
         // A completing call may add others, which first run in the next cycle.
         for (int i = calls.size() - 1; i >= 0; i--) {
-            if (calls.get(i).tick(view, connections, writer, nowNs)) {
+            if (tick(calls.get(i), view, nowNs)) {
                 calls.remove(i);
             }
+        }
+    }
+
+    private boolean tick(Call<?> call, MetadataSnapshot view, long nowNs) {
+        try {
+            return call.tick(view, connections, writer, nowNs);
+        } catch (RuntimeException e) {
+            // Arguments beyond the limits of the wire format must not stop the client.
+            call.fail(new TidemarkException(
+                    ErrorCode.INVALID_REQUEST,
+                    "the request cannot be sent: " + e.getMessage(),
+                    e,
+                    call.outcomeUnknown()));
+            return true;
         }
     }
 

@@ -215,6 +215,7 @@ final class ClientAdmin implements Admin {
     }
 
     private AdminReply change(String what, AdminCommand command, ErrorCode doneBefore, long deadlineNs) {
+        AdminRequests.check(command);
         final AdminCall call = new AdminCall(what, command, doneBefore, context.metadata(), deadlineNs);
         try {
             return context.agent().ask(call);
@@ -244,6 +245,9 @@ final class ClientAdmin implements Admin {
 
     @Override
     public TopicDescription describeTopic(String name) {
+        if (!TopicNames.isLegal(name)) {
+            throw TopicNames.illegal(name);
+        }
         final MetadataReplyReader reply = ask(Set.of(name), UNKNOWN_TOPIC_RETRIES);
         for (TopicDescription topic : reply.topics()) {
             if (topic.name().equals(name)) {

@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
@@ -39,6 +40,11 @@ final class ClientAgent implements Agent, IdleStrategy {
     private static final long DEADLINES_NS = 20_000_000L;
     private static final int COMMANDS_PER_CYCLE_MAX = 256;
     private static final long AWAIT_MS = 100;
+
+    /** How long a close waits for a client thread that makes no progress: its timeout, within these bounds. */
+    private static final long STALL_MIN_MS = 2_000;
+
+    private static final long STALL_MAX_MS = 10_000;
 
     /** State shared by the client's components. Only the client thread may use the connections, metadata and calls. */
     record Context(
@@ -70,6 +76,10 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final List<ClientConsumer> consumers = new CopyOnWriteArrayList<>();
     private final List<TopicWait> topicWaits = new ArrayList<>();
     private final CompletableFuture<Context> started = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
+    private final AtomicInteger progress = new AtomicInteger();
+    private volatile boolean progressWanted;
+    private volatile boolean draining;
     private volatile @Nullable Transport transport;
     private volatile @Nullable Thread thread;
     private volatile @Nullable TidemarkException ended;
@@ -155,7 +165,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             work += sender.tick(nowNs);
             idleNs = Math.min(idleNs, sender.idleNs(nowNs));
         }
-        producers.removeIf(ClientProducer::finishInterruptedClose);
+        closeProducers(current.connections);
         for (int i = 0; i < consumers.size(); i++) {
             work += consumers.get(i).tick(nowNs);
             idleNs = Math.min(idleNs, consumers.get(i).idleNs());
@@ -177,6 +187,29 @@ final class ClientAgent implements Agent, IdleStrategy {
         final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
         parkNs = Math.min(idleNs, busy ? PARK_BUSY_NS : PARK_IDLE_NS);
         return work;
+    }
+
+    private void closeProducers(BrokerConnections connections) {
+        // A producer may still be registering through a command.
+        final boolean closeAll = draining && commands.isEmpty();
+        if (closeAll) {
+            producers.forEach(producer -> producer.beginClose(Deadlines.FOREVER_NS));
+        }
+        producers.removeIf(ClientProducer::finishClose);
+        if (closeAll && producers.isEmpty() && connections.confirmWrites()) {
+            drained.complete(true);
+        }
+    }
+
+    /** Closes all producers. Completes when the brokers have their records, or the client has stopped. Thread-safe. */
+    CompletableFuture<Boolean> drain() {
+        draining = true;
+        wakeUp();
+        return drained;
+    }
+
+    boolean isDraining() {
+        return draining;
     }
 
     @Override
@@ -217,10 +250,15 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     /**
      * Clears an interrupt of the client's thread, which all users of the client share. While the client stops, the
-     * interrupt stays, to release callbacks that block.
+     * interrupt stays, to release callbacks that block. Runs after each callback and cycle, and so also reports
+     * progress to {@link #awaitClose}.
      */
     void clearInterrupt() {
-        if (!stopping && Thread.interrupted() && !interruptLogged) {
+        if (progressWanted) {
+            progressWanted = false;
+            progress.incrementAndGet();
+        }
+        if (Thread.currentThread().isInterrupted() && !stopping && Thread.interrupted() && !interruptLogged) {
             interruptLogged = true;
             LOG.warn("the client's thread was interrupted and ignores it; use Client.close() to stop it");
         }
@@ -240,6 +278,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         ended = reason;
         final Context current = context;
         started.completeExceptionally(reason);
+        drained.complete(false);
         if (current != null) {
             drainCommands();
         }
@@ -324,6 +363,12 @@ final class ClientAgent implements Agent, IdleStrategy {
         wakeUp();
     }
 
+    void checkMayBlock() {
+        if (isOwnThread()) {
+            throw new IllegalStateException("a blocking call was made from a callback: it would deadlock");
+        }
+    }
+
     private void checkOpen() {
         final TidemarkException reason = ended;
         if (reason != null) {
@@ -333,6 +378,7 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     /** Like {@link #execute}, but waits for the result. Must not be called on the client thread. */
     <T> T inspect(Supplier<T> query) {
+        checkMayBlock();
         final CompletableFuture<T> result = new CompletableFuture<>();
         execute(() -> result.complete(query.get()));
         return await(result);
@@ -340,6 +386,7 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     /** Starts a call and waits for its result. Must not be called on the client thread. */
     <T> T ask(Call<T> call) {
+        checkMayBlock();
         execute(() -> context().calls.add(call));
         return await(call.result());
     }
@@ -349,9 +396,7 @@ final class ClientAgent implements Agent, IdleStrategy {
      * thread.
      */
     <T> T await(CompletableFuture<T> future) {
-        if (isOwnThread()) {
-            throw new IllegalStateException("a blocking call was made from a callback: it would deadlock");
-        }
+        checkMayBlock();
         while (true) {
             try {
                 return future.get(AWAIT_MS, TimeUnit.MILLISECONDS);
@@ -400,6 +445,9 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     /** Starts a {@link TopicWait}. Thread-safe. */
     CompletableFuture<TopicDescription> lookUp(String topic, int partition, long timeoutNs) {
+        if (!TopicNames.isLegal(topic)) {
+            return CompletableFuture.failedFuture(TopicNames.illegal(topic));
+        }
         final TopicWait wait =
                 new TopicWait(topic, partition, clocks.nanoClock().nanoTime(), timeoutNs);
         execute(() -> {
@@ -414,14 +462,6 @@ final class ClientAgent implements Agent, IdleStrategy {
         execute(() -> producers.add(producer));
     }
 
-    /** Closes a flushed producer, unless the client is closed. Must not be called on the client thread. */
-    void remove(ClientProducer producer) {
-        end(() -> {
-            producers.remove(producer);
-            producer.end(new ClientClosedException("the producer is closed"));
-        });
-    }
-
     /** Registers a consumer. Thread-safe. */
     void add(ClientConsumer consumer) {
         execute(() -> consumers.add(consumer));
@@ -434,25 +474,25 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    private void end(Runnable ending) {
-        if (ended != null) {
-            return;
-        }
-        final boolean wasInterrupted = Thread.interrupted();
-        try {
-            inspect(() -> {
-                ending.run();
-                return true;
-            });
-        } catch (ClientClosedException e) {
-            // The client closed concurrently, which closed the producer or consumer too.
-            ended = e;
-        } catch (TidemarkException interrupted) {
-            LOG.debug("close was interrupted; the client's thread finishes it", interrupted);
-        } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
+    /** Waits for a close that the client thread performs, unless a callback blocks that thread. */
+    void awaitClose(CompletableFuture<?> done, long timeoutNs) throws InterruptedException {
+        final long limitMs = Math.max(STALL_MIN_MS, Math.min(STALL_MAX_MS, TimeUnit.NANOSECONDS.toMillis(timeoutNs)));
+        // Counts rounds, not time, so that a pause of the whole JVM is not taken for a stall.
+        long stalledMs = 0;
+        int seen = progress.get();
+        while (stalledMs < limitMs) {
+            progressWanted = true;
+            try {
+                done.get(AWAIT_MS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException e) {
+                final int latest = progress.get();
+                stalledMs = latest == seen ? stalledMs + AWAIT_MS : 0;
+                seen = latest;
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("the client failed: cause=" + e.getCause(), e);
             }
         }
+        LOG.warn("the client's thread is blocked, probably in a callback; the close finishes when that returns");
     }
 }

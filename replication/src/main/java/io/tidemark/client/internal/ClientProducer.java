@@ -5,6 +5,7 @@ import static io.tidemark.client.internal.DeferredSends.copy;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.OffsetCallback;
+import io.tidemark.client.Partitioner;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
@@ -16,6 +17,7 @@ import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -31,9 +33,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The application side of a producer: routes records to their partition queues. Thread-safe. */
 final class ClientProducer implements Producer {
-    /** Bytes of a batch before its first record. */
-    private static final int BATCH_HEADER_BYTES = 61;
-
     /** In place of a partition: the key selects it. Not an int, so that no caller's partition is mistaken for it. */
     private static final long BY_KEY = Long.MIN_VALUE;
 
@@ -41,6 +40,7 @@ final class ClientProducer implements Producer {
     private static final long NO_HASH = Long.MIN_VALUE;
 
     private final ProducerConfig config;
+    private final @Nullable Partitioner partitioner;
     private final ClientAgent agent;
     private final Metadata metadata;
     private final NanoClock clock;
@@ -56,19 +56,25 @@ final class ClientProducer implements Producer {
     private final ReentrantLock flushLock = new ReentrantLock();
 
     private final Condition completed = flushLock.newCondition();
+    private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile boolean closed;
-    private volatile boolean closeInterrupted;
+    private volatile long closeDeadlineNs;
     private volatile @Nullable TidemarkException ended;
 
     ClientProducer(ProducerConfig config, ClientAgent.Context context) {
-        this.config = config;
+        this.config = Objects.requireNonNull(config, "config");
+        this.partitioner = config.partitioner();
         this.agent = context.agent();
         this.metadata = context.metadata();
         this.clock = context.clock();
         this.epochClock = context.epochClock();
         // One codec for all batches: they are built, and so compressed, by the client's thread.
-        final BatchBuilder codec = new BatchBuilder(BATCH_HEADER_BYTES).compression(config.compression());
-        this.pool = new BatchPool(config.batchBytes(), config.bufferBytes(), codec);
+        final BatchBuilder codec = new BatchBuilder(ProducerBatch.HEADER_BYTES).compression(config.compression());
+        this.pool = new BatchPool(
+                config.batchBytes(),
+                config.bufferBytes(),
+                codec,
+                context.connections().batchLimit());
         this.sender = new Sender(config, pool, context, this::onCompleted);
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
@@ -82,7 +88,7 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        final SendFuture future = new SendFuture();
+        final SendFuture future = new SendFuture(agent);
         append(record, future);
         return future;
     }
@@ -94,7 +100,7 @@ final class ClientProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordPosition> send(String topic, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture();
+        final SendFuture future = new SendFuture(agent);
         append(topic, BY_KEY, key, value, null, future);
         return future;
     }
@@ -107,7 +113,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture();
+        final SendFuture future = new SendFuture(agent);
         append(topic, BY_KEY, key, value, headers, future);
         return future;
     }
@@ -125,7 +131,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value) {
-        final SendFuture future = new SendFuture();
+        final SendFuture future = new SendFuture(agent);
         append(topic, partition, key, value, null, future);
         return future;
     }
@@ -139,7 +145,7 @@ final class ClientProducer implements Producer {
     @Override
     public CompletableFuture<RecordPosition> send(
             String topic, int partition, byte @Nullable [] key, byte @Nullable [] value, RecordHeaders headers) {
-        final SendFuture future = new SendFuture();
+        final SendFuture future = new SendFuture(agent);
         append(topic, partition, key, value, headers, future);
         return future;
     }
@@ -239,7 +245,7 @@ final class ClientProducer implements Producer {
             return;
         }
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        final PartitionQueue queue = route(topic, partition, key, keyHash, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
@@ -265,7 +271,7 @@ final class ClientProducer implements Producer {
             return;
         }
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        final PartitionQueue queue = route(topic, partition, key, keyHash, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
@@ -291,7 +297,7 @@ final class ClientProducer implements Producer {
             return;
         }
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(topic, partition, keyHash, callback);
+        final PartitionQueue queue = route(topic, partition, key, keyHash, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
@@ -312,7 +318,7 @@ final class ClientProducer implements Producer {
             defer(topic, partition, null, copy(value, index, length), null, callback);
             return;
         }
-        final PartitionQueue queue = route(topic, partition, NO_HASH, callback);
+        final PartitionQueue queue = route(topic, partition, null, NO_HASH, callback);
         if (queue != null) {
             final long timestamp = epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
@@ -328,7 +334,7 @@ final class ClientProducer implements Producer {
         final long partition = partitionOf(record);
         final byte[] key = record.key();
         final long keyHash = key == null || partition != BY_KEY ? NO_HASH : Murmur2.hash(key);
-        final PartitionQueue queue = route(record.topic(), partition, keyHash, callback);
+        final PartitionQueue queue = route(record.topic(), partition, key, keyHash, callback);
         if (queue != null) {
             final long timestamp = record.timestamp() != null ? record.timestamp() : epochClock.time();
             final BatchBuilder batch = beginAppend(queue, bytes);
@@ -386,16 +392,19 @@ final class ClientProducer implements Producer {
     private int checkRecord(String topic, int keyLength, int valueLength, @Nullable RecordHeaders headers) {
         checkOpen();
         final int headersBytes = headers == null ? 0 : headers.sizeInBytes();
-        final long size = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(keyLength, valueLength) + headersBytes;
-        if (size > config.batchBytes()) {
-            throw new IllegalArgumentException("record too large: topic=" + topic + ", sizeBytes=" + size
-                    + ", batchBytes=" + config.batchBytes() + "; raise batchBytes or send less in one record");
+        Objects.requireNonNull(topic, "topic");
+        final long size = (long) keyLength + valueLength + headersBytes;
+        if (size > BatchLimit.HIGHEST_BYTES) {
+            throw new IllegalArgumentException("record too large for any broker: topic=" + topic + ", sizeBytes=" + size
+                    + ", batchBytesMax=" + pool.brokerLimitBytes() + ", highestBatchBytesMax="
+                    + BatchLimit.HIGHEST_BYTES + "; send less in one record");
         }
         return keyLength + valueLength + headersBytes;
     }
 
     /** Returns the record's queue. If the topic is unknown, fails the callback and returns null. */
-    private @Nullable PartitionQueue route(String topic, long partition, long keyHash, OffsetCallback callback) {
+    private @Nullable PartitionQueue route(
+            String topic, long partition, @Nullable Object key, long keyHash, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
         TopicQueues queues = topics.get(topic);
         final int needed = (int) Math.max(0, partition);
@@ -409,11 +418,15 @@ final class ClientProducer implements Producer {
                 callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
                 return null;
             }
-            queues = topics.computeIfAbsent(topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs));
+            queues = topics.computeIfAbsent(
+                    topic, name -> new TopicQueues(name, pool, deliveryTimeoutNs, clock.nanoTime()));
         }
         final MetadataSnapshot view = metadata.view();
         if (partition != BY_KEY) {
             return queues.explicit(view, (int) partition);
+        }
+        if (partitioner != null) {
+            return queues.byPartitioner(view, partitioner, key);
         }
         return keyHash == NO_HASH ? queues.next(view) : queues.byKeyHash(view, (int) keyHash);
     }
@@ -426,10 +439,14 @@ final class ClientProducer implements Producer {
         }
         final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
         agent.wakeUp();
-        do {
-            awaitMemory(queue, deadlineNs);
-            batch = queue.beginAppend(contentBytes, clock);
-        } while (batch == null);
+        try {
+            do {
+                awaitMemory(queue, contentBytes, deadlineNs);
+                batch = queue.beginAppend(contentBytes, clock);
+            } while (batch == null);
+        } finally {
+            pool.stopWaiting();
+        }
         return batch;
     }
 
@@ -439,9 +456,9 @@ final class ClientProducer implements Producer {
         }
     }
 
-    private void awaitMemory(PartitionQueue queue, long deadlineNs) {
+    private void awaitMemory(PartitionQueue queue, int contentBytes, long deadlineNs) {
         try {
-            if (!agent.isOwnThread() && pool.await(clock, deadlineNs)) {
+            if (!agent.isOwnThread() && pool.await(contentBytes, clock, deadlineNs)) {
                 checkOpen();
                 return;
             }
@@ -466,7 +483,9 @@ final class ClientProducer implements Producer {
 
     private TidemarkException closedException() {
         final TidemarkException reason = ended;
-        return reason != null ? reason : new ClientClosedException("the producer is closed");
+        return reason != null
+                ? reason
+                : new ClientClosedException(agent.isDraining() ? "the client is closed" : "the producer is closed");
     }
 
     @Override
@@ -491,15 +510,19 @@ final class ClientProducer implements Producer {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new TidemarkException(
-                    ErrorCode.REQUEST_TIMED_OUT,
-                    "interrupted while flushing; the records are still being sent",
-                    e,
-                    true);
+            throw flushInterrupted(e);
         } finally {
             flushLock.unlock();
             sender.flushers().decrementAndGet();
         }
+    }
+
+    private static TidemarkException flushInterrupted(InterruptedException cause) {
+        return new TidemarkException(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "interrupted while flushing; the records are still being sent",
+                cause,
+                true);
     }
 
     private List<PartitionQueue> allQueues() {
@@ -521,33 +544,60 @@ final class ClientProducer implements Producer {
 
     @Override
     public void close() {
-        if (ended != null) {
-            return;
-        }
-        if (agent.isOwnThread()) {
+        if (ended == null && agent.isOwnThread()) {
             throw new IllegalStateException("the producer was closed from a callback: it would deadlock");
         }
-        closed = true;
-        // A concurrent close waits too, so that no send completes after any close returns.
-        try {
-            flush();
-        } catch (TidemarkException interrupted) {
-            // Never decremented: the remaining batches must not linger.
-            sender.flushers().incrementAndGet();
-            closeInterrupted = true;
-            agent.wakeUp();
-            throw interrupted;
-        }
-        agent.remove(this);
+        close(Duration.ofNanos(Deadlines.FOREVER_NS));
     }
 
-    /** Finishes an interrupted close once all records are completed, and then returns true. Client thread only. */
-    boolean finishInterruptedClose() {
-        if (!closeInterrupted || !sender.isIdle() || !deferred.isEmpty()) {
+    @Override
+    public void close(Duration timeout) {
+        final long timeoutNs = Deadlines.timeoutNs(timeout);
+        beginClose(timeoutNs);
+        if (agent.isOwnThread()) {
+            return;
+        }
+        try {
+            // A concurrent close waits too, so that no send completes after any close returns.
+            agent.awaitClose(finished, Math.min(timeoutNs, deliveryTimeoutNs));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            if (!isFlushed()) {
+                throw flushInterrupted(e);
+            }
+        }
+    }
+
+    /** Rejects further sends. The client thread finishes the close by the earliest deadline given. Thread-safe. */
+    void beginClose(long timeoutNs) {
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), timeoutNs);
+        synchronized (finished) {
+            if (!closed || closeDeadlineNs - deadlineNs > 0) {
+                closeDeadlineNs = deadlineNs;
+                closed = true;
+                // Never decremented: the remaining batches must not linger.
+                sender.flushers().incrementAndGet();
+                agent.wakeUp();
+            }
+        }
+    }
+
+    /** Finishes a close once all records are completed or time is up, and then returns true. Client thread only. */
+    boolean finishClose() {
+        if (!closed) {
             return false;
         }
-        end(closedException());
-        return true;
+        if (sender.isIdle() && isFlushed()) {
+            end(closedException());
+        } else if (Deadlines.passed(clock.nanoTime(), closeDeadlineNs)) {
+            end(new ClientClosedException("the producer is closed; its close timeout ended incomplete sends"));
+        }
+        return ended != null;
+    }
+
+    private boolean isFlushed() {
+        return deferred.isEmpty()
+                && allQueues().stream().allMatch(queue -> queue.completedCount() == queue.appendedCount());
     }
 
     /** Fails all incomplete sends. Client thread only. */
@@ -558,6 +608,8 @@ final class ClientProducer implements Producer {
         closed = true;
         ended = failure;
         sender.failAll(allQueues(), failure);
+        deferred.failAll(failure);
+        finished.complete(true);
         flushLock.lock();
         try {
             completed.signalAll();

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 final class ClientThread {
     private static final Logger LOG = LoggerFactory.getLogger(ClientThread.class);
     private static final long PATIENCE_MS = TimeUnit.SECONDS.toMillis(1);
-    private static final int STOP_ATTEMPTS = 8;
+    private static final int STOP_ATTEMPTS = 4;
 
     private final ClientAgent agent;
     private final Thread thread;

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * Overflow-safe arithmetic on a monotonic clock with an arbitrary origin. Durations saturate and comparisons use
@@ -15,6 +16,14 @@ final class Deadlines {
     /** Converts a non-negative duration, saturating at {@link #FOREVER_NS}. */
     static long durationNs(Duration duration) {
         return duration.toSeconds() >= FOREVER_NS / 1_000_000_000L ? FOREVER_NS : duration.toNanos();
+    }
+
+    /** Like {@link #durationNs}, for an application's argument, which it checks. */
+    static long timeoutNs(Duration timeout) {
+        if (Objects.requireNonNull(timeout, "timeout").isNegative()) {
+            throw new IllegalArgumentException("the timeout must not be negative: timeout=" + timeout);
+        }
+        return durationNs(timeout);
     }
 
     static long after(long nowNs, long durationNs) {

@@ -7,6 +7,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +32,8 @@ final class DeferredSends {
     private final long bytesMax;
     private final long timeoutNs;
     private final Map<String, CompletableFuture<?>> lastByTopic = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<?>> lookups = new LinkedHashMap<>();
+    private long nextId;
     private long bytes;
 
     DeferredSends(ClientAgent agent, long bytesMax, long timeoutNs) {
@@ -70,9 +73,12 @@ final class DeferredSends {
                     + ", bufferBytes=" + bytesMax + "; the record was not sent");
         }
         final CompletableFuture<?> lookup = agent.lookUp(topic, partition, timeoutNs);
+        final long id = nextId++;
+        lookups.put(id, lookup);
         bytes += contentBytes + OVERHEAD_BYTES;
         final CompletableFuture<?> done = CompletableFuture.allOf(lastByTopic.getOrDefault(topic, lookup), lookup)
                 .handle((ignored, failure) -> {
+                    lookups.remove(id);
                     bytes -= contentBytes + OVERHEAD_BYTES;
                     try {
                         lookup.join();
@@ -88,6 +94,10 @@ final class DeferredSends {
                 });
         lastByTopic.put(topic, done);
         var unused = done.thenRun(() -> lastByTopic.remove(topic, done));
+    }
+
+    void failAll(TidemarkException failure) {
+        List.copyOf(lookups.values()).forEach(lookup -> lookup.completeExceptionally(failure));
     }
 
     private static void fail(String topic, OffsetCallback callback, @Nullable Throwable cause) {

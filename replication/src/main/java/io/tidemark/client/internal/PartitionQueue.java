@@ -65,7 +65,7 @@ final class PartitionQueue {
     /**
      * Locks the queue and finds room for one record. Thread-safe.
      *
-     * @param contentBytes size of key, value and headers; the record fits into an empty batch
+     * @param contentBytes size of key, value and headers
      * @param clock read only when a batch is begun
      * @return the builder to append the record to, after which {@link #endAppend} must be called in any case; null,
      *     with the queue unlocked, if there is no memory or the queue is closed
@@ -80,7 +80,7 @@ final class PartitionQueue {
             }
             ProducerBatch batch = open;
             if (batch == null || !batch.hasRoomFor(contentBytes)) {
-                batch = openNext(clock.nanoTime());
+                batch = openNext(contentBytes, clock.nanoTime());
             }
             builder = batch == null ? null : batch.beginAppend();
             return builder;
@@ -91,12 +91,12 @@ final class PartitionQueue {
         }
     }
 
-    private @Nullable ProducerBatch openNext(long nowNs) {
+    private @Nullable ProducerBatch openNext(int contentBytes, long nowNs) {
         if (open != null) {
             ready.addLast(open);
             open = null;
         }
-        final ProducerBatch batch = pool.tryAcquire();
+        final ProducerBatch batch = pool.tryAcquire(contentBytes);
         if (batch != null) {
             batch.begin(nowNs, Deadlines.after(nowNs, deliveryTimeoutNs));
             open = batch;
@@ -146,7 +146,8 @@ final class PartitionQueue {
         }
         lock.lock();
         try {
-            final boolean due = !ready.isEmpty() || (open != null && createdUntilNs - open.createdNs() >= 0);
+            final boolean due = !ready.isEmpty()
+                    || (open != null && (createdUntilNs - open.createdNs() >= 0 || open.isOversized()));
             return due ? takeFirst() : null;
         } finally {
             lock.unlock();

@@ -29,6 +29,9 @@ final class ProducerBatch {
         DONE
     }
 
+    /** Bytes of a batch before its first record. */
+    static final int HEADER_BYTES = 61;
+
     private static final Logger LOG = LoggerFactory.getLogger(ProducerBatch.class);
     private static final int CALLBACKS_MIN = 16;
 
@@ -39,6 +42,8 @@ final class ProducerBatch {
 
     private @Nullable OffsetCallback lastCallback;
     private int callbackCount;
+    private int fillBytes;
+    private int failedAttempts;
     private long createdNs;
     private long deadlineNs;
     private State state = State.TO_SEND;
@@ -64,9 +69,29 @@ final class ProducerBatch {
         BufferUtil.free(memory);
     }
 
+    int capacity() {
+        return memory.capacity();
+    }
+
+    /** Sets the size up to which records are added after the first. At most the capacity. */
+    void fillTo(int bytes) {
+        fillBytes = bytes;
+    }
+
+    /** Whether the first record alone exceeds the batch size, so that lingering is useless. */
+    boolean isOversized() {
+        return builder.length() > fillBytes;
+    }
+
+    /** Counts a failed attempt and returns their number. */
+    int countFailure() {
+        return ++failedAttempts;
+    }
+
     void begin(long nowNs, long deadline) {
         builder.reset();
         callbackCount = 0;
+        failedAttempts = 0;
         createdNs = nowNs;
         deadlineNs = deadline;
         state = State.TO_SEND;
@@ -83,7 +108,8 @@ final class ProducerBatch {
 
     /** Whether one more record fits whose key, value and headers have this size together. */
     boolean hasRoomFor(int contentBytes) {
-        return builder.hasRoomFor(0, contentBytes);
+        return callbackCount < BatchBuilder.RECORDS_MAX
+                && BatchBuilder.sizeBound(0, contentBytes) <= fillBytes - builder.length();
     }
 
     /** The builder to append one record to. Allocates here, so that {@link #endAppend} cannot fail. */

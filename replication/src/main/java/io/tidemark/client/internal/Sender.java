@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sender {
     private static final long RETRY_PAUSE_NS = 20_000_000L;
+    /** Long enough for a metadata refresh, so that limited retries are not spent on the former leader. */
+    private static final long LIMITED_RETRY_PAUSE_NS = 100_000_000L;
+
     private static final long RETRY_PAUSE_MAX_NS = 1_000_000_000L;
     private static final int AGE_PER_PAUSE = 4;
     private static final long TIMER_NS = 10_000_000L;
@@ -64,7 +67,9 @@ final class Sender {
         this.metadata = context.metadata();
         this.calls = context.calls();
         this.requestTimeoutNs = context.requestTimeoutNs();
-        this.lingerNs = Deadlines.durationNs(config.linger());
+        // Records must not expire while they linger.
+        this.lingerNs =
+                Math.min(Deadlines.durationNs(config.linger()), Deadlines.durationNs(config.deliveryTimeout()) / 2);
         this.identity = new ProducerIdentity(config.idempotent() && config.acks() == Acks.ALL);
         this.onCompleted = onCompleted;
     }
@@ -167,12 +172,33 @@ final class Sender {
                 noteLinger(queue);
                 return sent;
             }
-            stamp(queue, batch);
             window.addLast(batch);
-            send(queue, batch, connection);
+            if (checkSize(queue, batch, connection)) {
+                stamp(queue, batch);
+                send(queue, batch, connection);
+            }
             sent++;
         }
         return sent;
+    }
+
+    /** Fails a batch that the leader would reject, before it takes sequences. With acks NONE no reply would tell. */
+    private static boolean checkSize(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
+        if (batch.length() > connection.batchBytesMax()) {
+            // Building compresses it.
+            batch.stamp(-1, (short) -1, -1);
+        }
+        if (batch.length() <= connection.batchBytesMax()) {
+            return true;
+        }
+        batch.fail(new TidemarkException(
+                ErrorCode.BATCH_TOO_LARGE,
+                "record too large: topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
+                        + batch.recordCount() + ", sizeBytes=" + batch.length() + ", batchBytesMax="
+                        + connection.batchBytesMax()
+                        + "; raise the brokers' batch.bytes.max, or send less in one record",
+                null));
+        return false;
     }
 
     private long lingerNow() {
@@ -252,7 +278,7 @@ final class Sender {
                 final boolean isOver = Deadlines.passed(nowNs, batch.deadlineNs())
                         || (isGone && batch.state() == ProducerBatch.State.TO_SEND);
                 if (batch.state() != ProducerBatch.State.DONE && isOver) {
-                    failExpired(queue, batch);
+                    failUndelivered(queue, batch, "no reply in time", "deliveryTimeout=" + config.deliveryTimeout());
                 }
             }
             work += complete(queue);
@@ -269,10 +295,10 @@ final class Sender {
         return batch.maybeStored() || batch.state() == ProducerBatch.State.IN_FLIGHT;
     }
 
-    private void failExpired(PartitionQueue queue, ProducerBatch batch) {
+    private void failUndelivered(PartitionQueue queue, ProducerBatch batch, String why, String limit) {
         final boolean open = isOutcomeUnknown(batch);
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
-                + batch.recordCount() + ", deliveryTimeout=" + config.deliveryTimeout() + ", lastFailure="
+                + batch.recordCount() + ", " + limit + ", lastFailure="
                 + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
                 + connections.cluster().warning();
         if (!open && metadata.isGone(queue.topic())) {
@@ -280,11 +306,12 @@ final class Sender {
         } else if (!open && batch.lastCode() == ErrorCode.NOT_ENOUGH_REPLICAS) {
             batch.fail(new NotEnoughReplicasException("not stored, too few replicas were in sync: " + where));
         } else if (open) {
-            final String reason = metadata.isGone(queue.topic()) ? "the topic was deleted" : "no reply in time";
+            final String reason = metadata.isGone(queue.topic()) ? "the topic was deleted" : why;
             batch.fail(new DeliveryTimeoutException("outcome unknown, " + reason + ": " + where));
         } else {
-            batch.fail(
-                    new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, "not stored in time: " + where, false));
+            final String outcome =
+                    Deadlines.passed(nowNs, batch.deadlineNs()) ? "not stored in time" : "not stored, " + why;
+            batch.fail(new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, outcome + ": " + where, false));
         }
         gap(batch);
     }
@@ -369,8 +396,10 @@ final class Sender {
         final String text = reply.message();
         switch (ReplyKind.of(code)) {
             case STORED -> batch.succeed(baseOffset);
-            case RETRY_NOT_STORED -> retry(batch, code, text, false);
-            case RETRY_MAYBE_STORED -> retry(batch, code, text, true);
+            case RETRY_NOT_STORED, RETRY_MAYBE_STORED -> {
+                retry(batch, code, text, ReplyKind.of(code) == ReplyKind.RETRY_MAYBE_STORED);
+                checkRetries(queue, batch);
+            }
             case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
             case REJECTED -> {
                 final String message = "rejected by the broker: topic=" + queue.topic() + ", partition="
@@ -396,10 +425,17 @@ final class Sender {
         metadata.refresh();
     }
 
+    /** Applies the retry limit. Rejected sequences do not count: another batch or an expired id causes them. */
+    private void checkRetries(PartitionQueue queue, ProducerBatch batch) {
+        if (batch.countFailure() > config.retries()) {
+            failUndelivered(queue, batch, "the retry limit was reached", "retries=" + config.retries());
+        }
+    }
+
     /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
     private long pauseAfter(ProducerBatch batch, ErrorCode code) {
         if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
-            return RETRY_PAUSE_NS;
+            return config.retries() == Integer.MAX_VALUE ? RETRY_PAUSE_NS : LIMITED_RETRY_PAUSE_NS;
         }
         return Math.max(RETRY_PAUSE_NS, Math.min(RETRY_PAUSE_MAX_NS, (nowNs - batch.createdNs()) / AGE_PER_PAUSE));
     }
@@ -458,6 +494,7 @@ final class Sender {
         public void onLost(String reason) {
             if (batch.isAwaiting(attempt)) {
                 batch.retry(ErrorCode.REQUEST_TIMED_OUT, reason, true, nowNs);
+                checkRetries(queue, batch);
                 metadata.refresh();
             }
         }

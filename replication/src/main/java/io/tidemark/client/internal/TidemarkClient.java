@@ -12,13 +12,23 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportFactory;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Implements {@link Client} with an agent on a dedicated thread. Thread-safe. */
 public final class TidemarkClient implements Client {
+    private static final Logger LOG = LoggerFactory.getLogger(TidemarkClient.class);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     private static final ClientAgent.Clocks SYSTEM_CLOCKS =
             new ClientAgent.Clocks(SystemNanoClock.INSTANCE, SystemEpochClock.INSTANCE);
 
@@ -36,6 +46,8 @@ public final class TidemarkClient implements Client {
 
     /** Connects over TCP with the system clocks; see {@link Client#connect(String, ClientConfig)}. */
     public static TidemarkClient connect(String target, ClientConfig config) {
+        Objects.requireNonNull(target, "target");
+        Objects.requireNonNull(config, "config");
         final TidemarkClient client =
                 connect(BrokerAddresses.of(target, config), config, NettyTransport.factory(), SYSTEM_CLOCKS);
         if (target.contains("://")) {
@@ -123,11 +135,46 @@ public final class TidemarkClient implements Client {
 
     @Override
     public void close() {
+        close(CLOSE_TIMEOUT);
+    }
+
+    @Override
+    public void close(Duration timeout) {
+        final long timeoutNs = Deadlines.timeoutNs(timeout);
         if (agent.isOwnThread()) {
             throw new IllegalStateException("the client was closed from a callback: it would deadlock");
         }
+        if (timeoutNs > 0) {
+            drain(List.of(this), timeoutNs);
+        }
         agent.closeConsumers();
         thread.stop();
+    }
+
+    /** Flushes and closes the producers of several clients, within one default close timeout. */
+    public static void drain(List<TidemarkClient> clients) {
+        drain(clients, CLOSE_TIMEOUT.toNanos());
+    }
+
+    /** An earlier interrupt, as in a task that is shutting down, must not discard records. A new one ends the wait. */
+    private static void drain(List<TidemarkClient> clients, long timeoutNs) {
+        final CompletableFuture<?> all = CompletableFuture.allOf(clients.stream()
+                .filter(client -> !client.agent.isOwnThread() && !client.agent.isStopping())
+                .map(client -> client.agent.drain())
+                .toArray(CompletableFuture<?>[]::new));
+        boolean interrupted = Thread.interrupted();
+        try {
+            all.get(timeoutNs, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException | ExecutionException | TimeoutException e) {
+            interrupted |= e instanceof InterruptedException;
+            LOG.warn(
+                    "closing the client before all sends are confirmed: timeoutMs={}, cause={}",
+                    TimeUnit.NANOSECONDS.toMillis(timeoutNs),
+                    e.toString());
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Closes the client from any thread. Called from a callback, it takes effect when the callback returns. */

@@ -1,11 +1,15 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.Partitioner;
 import io.tidemark.client.TopicDescription;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** One producer's partition queues for a topic, and the partitioner that selects among them. Thread-safe. */
@@ -15,11 +19,13 @@ final class TopicQueues {
     private final String topic;
     private final BatchPool pool;
     private final long deliveryTimeoutNs;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger turn;
     private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
     private volatile @Nullable Choice choice;
 
-    TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs) {
+    /** The seed selects the first partition for records without a key, so that short-lived producers use them all. */
+    TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs, long seed) {
+        this.turn = new AtomicInteger(new SplittableRandom(seed).nextInt(1 << 20));
         this.topic = topic;
         this.pool = pool;
         this.deliveryTimeoutNs = deliveryTimeoutNs;
@@ -32,6 +38,26 @@ final class TopicQueues {
             throw noPartitions();
         }
         return queue(Murmur2.partition(hash, count));
+    }
+
+    /** The queue that the application's partitioner selects for a key, which is an array or a buffer. */
+    PartitionQueue byPartitioner(MetadataSnapshot view, Partitioner partitioner, @Nullable Object key) {
+        final int count = choice(view).partitionCount;
+        if (count == 0) {
+            throw noPartitions();
+        }
+        final int partition;
+        if (key == null || key instanceof byte[]) {
+            partition = partitioner.partition(topic, (byte[]) key, count);
+        } else if (key instanceof ByteBuffer buffer) {
+            partition = partitioner.partitionBuffer(topic, buffer, count);
+        } else {
+            partition = partitioner.partitionBuffer(topic, (DirectBuffer) key, count);
+        }
+        if (partition < 0 || partition >= count) {
+            throw new IllegalArgumentException("the partitioner failed, " + noSuchPartition(topic, partition, count));
+        }
+        return queue(partition);
     }
 
     /** The queue of the next partition in turn that has a leader, or of any partition if none has. */

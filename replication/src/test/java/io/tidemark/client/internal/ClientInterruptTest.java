@@ -34,7 +34,7 @@ class ClientInterruptTest {
 
     @AfterEach
     void close() {
-        client.close();
+        client.close(Duration.ZERO);
         cluster.close();
     }
 

@@ -263,6 +263,7 @@ final class FakeCluster implements AutoCloseable {
             switch (frame.templateId()) {
                 case HelloDecoder.TEMPLATE_ID -> {
                     writer.helloReply()
+                            .batchBytesMax(1 << 20)
                             .code((short) 0)
                             .brokerId(broker)
                             .incarnation(1)

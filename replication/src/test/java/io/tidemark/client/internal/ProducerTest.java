@@ -48,7 +48,7 @@ class ProducerTest {
 
     @AfterEach
     void close() {
-        client.close();
+        client.close(Duration.ZERO);
         cluster.close();
     }
 
@@ -386,25 +386,6 @@ class ProducerTest {
         producer.send("t", 0, null, bytes(1)).join();
     }
 
-    // The largest record fits; one more byte is rejected immediately.
-    @Test
-    void shouldRejectRecordsLargerThanABatch() {
-        final Producer producer = client.producer(small().build());
-        int largest = 1024;
-        while (true) {
-            try {
-                producer.send("t", 0, null, new byte[largest]).join();
-                break;
-            } catch (IllegalArgumentException e) {
-                assertTrue(String.valueOf(e.getMessage()).contains("batchBytes=1024"));
-                largest--;
-            }
-        }
-        final int tooLarge = largest + 1;
-        assertThrows(IllegalArgumentException.class, () -> producer.send("t", 0, null, new byte[tooLarge]));
-        assertTrue(largest > 900, "largest=" + largest);
-    }
-
     // PL-07: needs no later traffic, for all acks, with and without linger.
     @Test
     void shouldAcknowledgeASingleRecord() {
@@ -463,7 +444,7 @@ class ProducerTest {
         while (!senders.stream().allMatch(sender -> sender.getState() == Thread.State.TIMED_WAITING)) {
             Thread.onSpinWait();
         }
-        client.close();
+        client.close(Duration.ZERO);
         ends.forEach(end -> assertInstanceOf(
                 ClientClosedException.class, end.orTimeout(2, TimeUnit.SECONDS).join()));
     }
@@ -516,7 +497,7 @@ class ProducerTest {
                     if (isProducer) {
                         producer.close();
                     } else {
-                        client.close();
+                        client.close(Duration.ZERO);
                     }
                     isSettled.complete(inFlight.isDone());
                 }));
@@ -538,7 +519,7 @@ class ProducerTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         final Producer producer = client.producer(small().build());
         final CompletableFuture<RecordPosition> future = producer.send("t", 0, null, bytes(1));
-        client.close();
+        client.close(Duration.ZERO);
         assertTrue(future.isDone());
         assertInstanceOf(ClientClosedException.class, failure(future));
         assertThrows(ClientClosedException.class, () -> producer.send("t", 0, null, bytes(1)));

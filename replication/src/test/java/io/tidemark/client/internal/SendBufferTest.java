@@ -186,7 +186,9 @@ class SendBufferTest {
         for (int i = 0; i < 2; i++) {
             assertThrows(IndexOutOfBoundsException.class, () -> producer.sendBuffer("t", value, 1999, 2, count));
             assertThrows(IndexOutOfBoundsException.class, () -> producer.sendBuffer("t", value, 0, -1, count));
-            assertThrows(IllegalArgumentException.class, () -> producer.sendBuffer("t", null, value, count));
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> producer.sendBuffer("t", null, ByteBuffer.allocate(16 << 20), count));
             assertThrows(IllegalArgumentException.class, () -> producer.sendBuffer("t", -1, value, 0, 1, count));
             assertThrows(NullPointerException.class, () -> producer.sendBuffer("t", value, 0, 1, null));
             assertThrows(

@@ -15,6 +15,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.FakeCluster.Act;
 import io.tidemark.coordination.Await;
 import io.tidemark.wire.ErrorCode;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -31,7 +32,7 @@ class UnknownOutcomeTest {
 
     @AfterEach
     void close() {
-        client.close();
+        client.close(Duration.ZERO);
         cluster.close();
     }
 
@@ -84,7 +85,7 @@ class UnknownOutcomeTest {
         final CompletableFuture<RecordPosition> sent = send(0);
         Await.until(() -> "the append", () -> !cluster.values(topic.get(0)).isEmpty());
         final CompletableFuture<RecordPosition> unsent = send(1);
-        client.close();
+        client.close(Duration.ZERO);
         assertTrue(assertInstanceOf(ClientClosedException.class, failure(sent)).outcomeUnknown());
         assertFalse(
                 assertInstanceOf(ClientClosedException.class, failure(unsent)).outcomeUnknown());
