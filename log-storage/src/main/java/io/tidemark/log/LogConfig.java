@@ -99,6 +99,8 @@ public record LogConfig(
         check(problems, "retentionBytes", retentionBytes, 0, UNLIMITED);
         check(problems, "flushRecords", flushRecords, 1, UNLIMITED);
         check(problems, "flushInterval", flushInterval, Duration.ofMillis(1));
+        Objects.requireNonNull(timestampType, "timestampType");
+        Objects.requireNonNull(durability, "durability");
         Objects.requireNonNull(cleanupPolicy, "cleanupPolicy");
         check(problems, "tombstoneRetention", tombstoneRetention, Duration.ZERO);
         check(problems, "compactionLagMin", compactionLagMin, Duration.ZERO);

@@ -424,6 +424,7 @@ public final class LogStore implements AutoCloseable {
      * keep the values that the log was opened with. Does not block.
      */
     public void reconfigure(TopicPartition tp, LogConfig config) {
+        Objects.requireNonNull(config, "config");
         final Log log = logs.get(tp);
         if (log != null) {
             log.maintenance().reconfigure(config);

@@ -51,6 +51,8 @@ class LogArgumentsTest {
                     () -> store.openLog(PARTITION, ID, config, (LongSupplier) null),
                     () -> store.onOwnerWork(null),
                     () -> store.onDamage(null),
+                    () -> store.reconfigure(PARTITION, null),
+                    () -> LogConfig.builder().durability(null).build(),
                     () -> store.delete(PARTITION, null),
                     () -> store.saveReplicaMetadata(PARTITION, ID, null),
                     () -> store.recoverAll(config, Runnable::run, null));

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
@@ -76,6 +77,45 @@ class ReadOnlyLogTest {
                 assertThrows(OffsetOutOfRangeException.class, () -> reader.read(end + 1, 1));
             }
         }
+    }
+
+    @Test
+    void shouldReadAfterACrashAtEveryStepOfAMerge() {
+        final LogConfig config =
+                SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build();
+        boolean isDone = false;
+        boolean hasMerged = false;
+        for (int step = 1; !isDone; step++) {
+            final FileSystem memory = new MemoryFileSystem(4096);
+            final FaultyFileSystem disk = new FaultyFileSystem(memory);
+            final Log log = StandaloneLogRunner.openStandalone(
+                    LogStore.open(root, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false);
+            for (int i = 0; i <= 40; i++) {
+                log.append(new byte[] {(byte) (i % 10 == 0 ? i : -1)}, new byte[300]);
+                if (i == 35) {
+                    log.compact();
+                }
+            }
+            disk.crashAt(step);
+            try {
+                log.compact();
+                isDone = !disk.hasCrashed();
+            } catch (final StorageException e) {
+                assertTrue(disk.hasCrashed());
+            }
+            hasMerged |= memory.exists(root.resolve("log-0/00000000000000000000.merge"));
+            try (ReadOnlyLog reader = new ReadOnlyLog(memory, root, () -> 0)) {
+                for (int from = 0; from <= 40; from += 10) {
+                    assertEquals(
+                            5 - from / 10,
+                            reader.read(from, 100).stream()
+                                    .filter(each -> each.offset() % 10 == 0)
+                                    .count(),
+                            "step=" + step);
+                }
+            }
+        }
+        assertTrue(hasMerged);
     }
 
     private static BatchBuilder randomBatch(Random random) {

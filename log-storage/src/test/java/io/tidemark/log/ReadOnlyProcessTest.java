@@ -3,8 +3,10 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +23,8 @@ class ReadOnlyProcessTest {
 
     enum Workload {
         APPEND,
-        DELETE
+        DELETE,
+        COMPACT
     }
 
     @TempDir
@@ -43,6 +46,8 @@ class ReadOnlyProcessTest {
             final LogConfig config = LogConfig.builder()
                     .segmentBytes(32 << 10)
                     .batchBytesMax(32 << 10)
+                    .cleanupPolicy(workload == Workload.COMPACT ? CleanupPolicy.COMPACT : CleanupPolicy.DELETE)
+                    .dirtyRatioMin(0.01)
                     .retentionBytes(workload == Workload.DELETE ? 100_000 : LogConfig.UNLIMITED)
                     .build();
             final LogStoreConfig often = LogStoreConfig.builder()
@@ -52,7 +57,15 @@ class ReadOnlyProcessTest {
             try (Log log = Log.openShared(Path.of(args[0]), config, often)) {
                 for (int i = 1; log.logEndOffset() < Long.parseLong(args[2]); i++) {
                     final long offset = log.logEndOffset();
-                    log.append(valueAt(offset));
+                    // Every tenth key is unique, so compaction keeps its record.
+                    log.append(
+                            ByteBuffer.allocate(8)
+                                    .putLong(offset % 10 == 0 ? offset : -1)
+                                    .array(),
+                            valueAt(offset));
+                    if (workload == Workload.COMPACT && i % 500 == 0) {
+                        log.compact();
+                    }
                     if (workload == Workload.DELETE && i % 200 == 0) {
                         log.truncateTo(offset - 40);
                     }
@@ -78,7 +91,9 @@ class ReadOnlyProcessTest {
                         List.of(data.toString(), workload.name(), Long.toString(target + RECORDS));
                 try (ForkedJvm writer = ForkedJvm.start(root, WriterMain.class, arguments)) {
                     while (position < target) {
-                        position = follow(reader, position, target, workload);
+                        // Compaction changes only old segments, so that workload rereads them.
+                        position =
+                                follow(reader, workload == Workload.COMPACT ? 0 : position, position + 100, workload);
                     }
                     assertThrows(StorageException.class, () -> Log.open(data));
                     writer.kill();
@@ -88,6 +103,7 @@ class ReadOnlyProcessTest {
             final List<LogRecord> beforeRecovery = reader.read(start, Integer.MAX_VALUE);
             try (Log log = Log.open(data, LogConfig.defaults())) {
                 assertEquals(log.read(start, Integer.MAX_VALUE).toString(), beforeRecovery.toString());
+                assertEquals(workload == Workload.COMPACT, beforeRecovery.size() < log.logEndOffset() - start);
             }
         }
     }
@@ -97,7 +113,8 @@ class ReadOnlyProcessTest {
         try (ReadOnlyTail tail = reader.tail(from)) {
             while (next < to) {
                 final LogRecord record = tail.next(Duration.ofMinutes(2)).orElseThrow();
-                assertEquals(next, record.offset());
+                final long required = workload == Workload.COMPACT ? (next + 9) / 10 * 10 : next;
+                assertTrue(record.offset() >= next && record.offset() <= required, "next=" + next + ", " + record);
                 assertArrayEquals(valueAt(record.offset()), record.value());
                 next = tail.position();
             }

@@ -38,7 +38,7 @@ public final class RecordAppender {
                     || (long) keyLength + valueLength > state.config().batchBytesMax()) {
                 throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
                         + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
-                        + state.config().batchBytesMax() + "; nothing was stored");
+                        + state.config().batchBytesMax() + "; nothing was stored, split it or raise the limit");
             }
             builder = new BatchBuilder((int) needed);
         }

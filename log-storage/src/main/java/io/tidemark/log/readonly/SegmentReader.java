@@ -55,7 +55,10 @@ final class SegmentReader {
             final BatchLocator.Start start = locator.find(file, base, limit, offset);
             final BatchScanner scanner = new BatchScanner(file, start.position(), limit, true);
             final List<Seen> found = new ArrayList<>();
-            final long end = scan(scanner, start.offset(), nextBase, offset, found);
+            // A merged file overlaps the segments that it replaces, until they are deleted in ascending order.
+            final boolean isMerging =
+                    fileSystem.exists(directory.resolve(SegmentFileName.of(base, SegmentFileName.MERGE)));
+            final long end = scan(scanner, start.offset(), isMerging ? Long.MAX_VALUE : nextBase, offset, found);
             if (!found.isEmpty()) {
                 return new Result(copy(file, path, found), end, null);
             }
