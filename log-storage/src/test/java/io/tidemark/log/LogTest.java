@@ -253,7 +253,7 @@ class LogTest {
         try (Log log = Log.open(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(0, 1, "a"));
             appendReplicated(log, replicated(straddling, 1, "x", "y"));
-            assertTrue(Files.exists(directory.resolve("log-0/00000000002147483647.log")));
+            assertTrue(Files.exists(directory.resolve("log-0/00000000000000000001.log")));
             assertEquals(expected, records(log, 0));
         }
         try (Log log = Log.open(directory, LogConfig.defaults())) {
