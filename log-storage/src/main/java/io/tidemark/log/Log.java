@@ -289,6 +289,46 @@ public final class Log implements AutoCloseable {
     }
 
     /**
+     * Like {@link #append(byte[], byte[])}, but only if the record would get the expected offset, which is returned.
+     * The comparison and the append are atomic.
+     *
+     * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
+     */
+    public long appendIf(long expectedOffset, byte @Nullable [] key, byte @Nullable [] value) {
+        ownership.enter();
+        try {
+            requireEnd(expectedOffset);
+            return records.append(key, value);
+        } finally {
+            ownership.exit();
+        }
+    }
+
+    /**
+     * Like {@link #append(BatchBuilder)}, but only if the first record would get the expected offset, which is
+     * returned. The comparison and the append are atomic.
+     *
+     * @throws OffsetMismatchException if the log ends elsewhere; nothing was stored
+     */
+    public long appendIf(long expectedOffset, BatchBuilder batch) {
+        ownership.enter();
+        try {
+            requireEnd(expectedOffset);
+            return records.append(batch);
+        } finally {
+            ownership.exit();
+        }
+    }
+
+    private void requireEnd(long expectedOffset) {
+        LogState.requireOffset(expectedOffset);
+        state.requireWritable();
+        if (appender.end() != expectedOffset) {
+            throw new OffsetMismatchException(partition(), expectedOffset, appender.end());
+        }
+    }
+
+    /**
      * Appends batches as follower: they keep the offsets and epochs that their leader gave them. Owner thread only.
      * {@link LogConfig#batchBytesMax()} does not apply, and a batch above the segment size gets its own segment.
      *
@@ -520,6 +560,17 @@ public final class Log implements AutoCloseable {
     public void limitTombstoneRemoval(long offset) {
         LogState.requireOffset(offset);
         state.setTombstoneLimit(offset);
+    }
+
+    /**
+     * Makes maintenance run {@link #deleteRecordsBefore} once the high watermark allows it. Truncating or closing the
+     * log cancels the request. Thread-safe; does not block.
+     *
+     * @throws OffsetOutOfRangeException if the offset is above the log end
+     */
+    public void scheduleDeleteBefore(long offset) {
+        LogState.requireOffset(offset);
+        retention.schedule(offset);
     }
 
     /**

@@ -207,4 +207,16 @@ public interface Admin {
      * @throws TidemarkException if the broker is unknown or does not reply
      */
     Map<String, Long> brokerCounters(int brokerId);
+
+    /**
+     * Permanently deletes a partition's records below an offset, and waits until all in-sync replicas have done so.
+     * Other replicas follow when they catch up. Disk space is freed in whole segments.
+     *
+     * @param beforeOffset the new log start offset, or -1 for the current end offset
+     * @return the log start offset, which is higher than requested if those records were already deleted
+     * @throws TidemarkException with the reason {@code OFFSET_OUT_OF_RANGE} if the offset is above the end offset
+     */
+    default long deleteRecords(String topic, int partition, long beforeOffset) {
+        throw new UnsupportedOperationException("deleteRecords");
+    }
 }

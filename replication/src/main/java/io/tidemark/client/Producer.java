@@ -3,6 +3,7 @@ package io.tidemark.client;
 import io.tidemark.log.RecordHeaders;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
@@ -423,5 +424,30 @@ public interface Producer extends AutoCloseable {
      */
     default void close(Duration timeout) {
         close();
+    }
+
+    /**
+     * Appends records atomically if the first one would get the expected offset. Of several racing calls, one succeeds.
+     *
+     * @see #appendIf(String, int, AppendCondition, List)
+     */
+    default CompletableFuture<RecordPosition> appendIf(
+            String topic, int partition, long expectedOffset, List<ProducerRecord> records) {
+        return appendIf(topic, partition, AppendCondition.atOffset(expectedOffset), records);
+    }
+
+    /**
+     * Appends records as one batch if a condition holds. The append is always idempotent and uses {@link Acks#ALL}.
+     * Calls for one partition run one at a time in call order, but are not ordered with {@code send}.
+     *
+     * @param records at least one, copied before the call returns
+     * @return the position of the first record. Fails with {@link OffsetMismatchException}, with the reason {@code
+     *     FENCED_LEADER_EPOCH} if the required epoch has ended, or like a send
+     * @throws IllegalArgumentException if there is no record, or one names another topic or partition
+     * @throws BackPressureException if incomplete appends fill the buffer for longer than the block timeout
+     */
+    default CompletableFuture<RecordPosition> appendIf(
+            String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
+        throw new UnsupportedOperationException("appendIf");
     }
 }

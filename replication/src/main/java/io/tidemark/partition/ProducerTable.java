@@ -133,6 +133,12 @@ public final class ProducerTable {
         entry.linkBefore(ring);
     }
 
+    /** Returns whether the producer has a stored batch with this base sequence or a later one. */
+    public boolean hasReached(long producerId, int baseSequence) {
+        Entry entry = entries.get(producerId);
+        return entry != null && ((entry.baseSequences[entry.slot(0)] - baseSequence) & SEQUENCE_MASK) < HALF_RANGE;
+    }
+
     public long duplicateBaseOffset() {
         return duplicateBaseOffset;
     }

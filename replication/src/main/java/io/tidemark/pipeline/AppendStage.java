@@ -47,6 +47,7 @@ final class AppendStage {
     private final LaneFaults faults;
     private final FullLogs fullLogs;
     private final RecordBatch batch = new RecordBatch();
+    private final AppendConditions conditions = new AppendConditions();
     private final Consumer<LanePartition> forget = this::forgetRole;
 
     AppendStage(
@@ -150,6 +151,7 @@ final class AppendStage {
         }
         check(event, partition);
         if (event.code != ErrorCode.NONE) {
+            AppendConditions.markNotStored(event);
             return;
         }
         try {
@@ -209,6 +211,13 @@ final class AppendStage {
         int records = batch.recordCount();
         long timestamp = batch.maxTimestamp();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
+        if (event.isConditional && check != ProducerTable.Check.DUPLICATE) {
+            faults.touch(partition);
+            if (!conditions.admit(event, partition, batch, leaderEpoch(partition))) {
+                return;
+            }
+            check = ProducerTable.Check.APPEND;
+        }
         if (check != ProducerTable.Check.APPEND) {
             // The log validates only what it appends. Validate here so that a batch with a corrupt producer id or
             // sequence is not mistaken for a duplicate.
@@ -250,6 +259,7 @@ final class AppendStage {
         long before = partition.log.logEndOffset();
         faults.touch(partition);
         try {
+            restartAtBatchBoundary(partition, buffer, event);
             partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
             event.appended = true;
             trackProducers(partition, buffer, event.index, event.length);
@@ -266,6 +276,18 @@ final class AppendStage {
             event.appended = true;
             partition.log.forEachBatch(
                     before, partition.log.logEndOffset(), appended -> trackProducers(partition, appended));
+        }
+    }
+
+    /** A log that restarted at the leader's log start may be inside a batch, which can only be stored whole. */
+    private void restartAtBatchBoundary(LanePartition partition, DirectBuffer buffer, ReplicationEvent event) {
+        long end = partition.log.logEndOffset();
+        if (end > 0 && end == partition.log.logStartOffset()) {
+            batch.wrap(buffer, event.index, event.length);
+            if (batch.baseOffset() >= 0 && batch.baseOffset() < end && end < batch.nextOffset() && batch.isValid()) {
+                partition.handle.gauge().truncating(batch.baseOffset());
+                partition.log.truncateFullyAndStartAt(batch.baseOffset());
+            }
         }
     }
 

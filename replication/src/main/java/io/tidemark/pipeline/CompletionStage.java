@@ -40,6 +40,7 @@ final class CompletionStage {
         switch (event.type) {
             case PRODUCE -> onProduce(event);
             case OFFSETS -> onOffsets(event);
+            case DELETE_RECORDS -> RecordDeletion.reply(event, writer);
             case REPLY -> onReply(event);
             case APPLY_STATE, ISR_RESULT -> {
                 if (event.roleChanged && event.partition != null) {
@@ -188,8 +189,9 @@ final class CompletionStage {
     }
 
     private void acknowledge(InboundConnection source, long correlationId, long baseOffset, long nextOffset) {
-        LaneCounters.add(counters.acksSent(), 1);
-        replyProduce(source, correlationId, ErrorCode.NONE, baseOffset, nextOffset, "");
+        ErrorCode code = AppendConditions.outcome(baseOffset);
+        LaneCounters.add(counters.acksSent(), code == ErrorCode.NONE ? 1 : 0);
+        replyProduce(source, correlationId, code, Math.max(-1, baseOffset), nextOffset, "");
     }
 
     private void failPending(LanePartition partition, ErrorCode code) {

@@ -11,6 +11,8 @@ enum EventType {
     CONSUME,
     /** A client's offsets request. */
     OFFSETS,
+    /** A client's request to raise the log start offset. */
+    DELETE_RECORDS,
     /** Batches that a leader sent to this follower. */
     REPLICA_DATA,
     /** A leader's reply that this follower's log has diverged. */

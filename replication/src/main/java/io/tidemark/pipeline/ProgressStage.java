@@ -64,6 +64,7 @@ final class ProgressStage {
             case FETCH -> onFetch(event);
             case CONSUME -> onConsume(event);
             case OFFSETS -> onOffsets(event);
+            case DELETE_RECORDS -> RecordDeletion.onRequest(event, fetches, context.lease());
             case REPLICA_DATA, REPLICA_OFFSETS -> onReplicaData(event);
             case REPLICA_DIVERGED, REPLICA_RESTART -> onReplicaTruncated(event);
             case APPLY_STATE -> onState(event);
@@ -207,6 +208,7 @@ final class ProgressStage {
         if (event.code == ErrorCode.NONE) {
             partition.highWatermark =
                     follower.onLeaderHighWatermark(event.highWatermark, partition.log.logStartOffset());
+            RecordDeletion.follow(partition, event.logStartOffset);
         }
         markChanged(partition);
     }

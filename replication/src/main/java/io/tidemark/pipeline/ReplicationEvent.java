@@ -42,6 +42,12 @@ final class ReplicationEvent {
 
     /** The leader epoch whose end an offsets request looks up; negative for none. */
     int findEpoch;
+
+    /** Whether a produce request has the next two conditions, each of which may be -1 for none. */
+    boolean isConditional;
+
+    long expectedOffset;
+    int requiredEpoch;
     /** Holds the batches at {@link #index}; valid only during this event. */
     @Nullable
     DirectBuffer buffer;
@@ -147,6 +153,7 @@ final class ReplicationEvent {
         message = null;
         role = PartitionRole.NONE;
         appended = false;
+        isConditional = false;
         replied = false;
         roleChanged = false;
         stateChanged = false;

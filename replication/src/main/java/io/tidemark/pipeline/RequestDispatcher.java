@@ -14,7 +14,9 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
+import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
@@ -85,6 +87,8 @@ final class RequestDispatcher {
         }
         switch (template) {
             case ProduceRequestDecoder.TEMPLATE_ID -> onProduce(source, frame, event);
+            case ConditionalProduceRequestDecoder.TEMPLATE_ID -> onConditionalProduce(source, frame, event);
+            case DeleteRecordsRequestDecoder.TEMPLATE_ID -> onDeleteRecords(source, frame, event);
             case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame, event);
             case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
             case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
@@ -176,20 +180,44 @@ final class RequestDispatcher {
     private void onProduce(InboundConnection source, Frame frame, ReplicationEvent event) {
         ProduceRequestDecoder request =
                 reader.produceRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        event.type = EventType.PRODUCE;
-        event.source = source;
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
         event.acks = request.acks();
-        int waitMs = Math.min(Math.max(0, request.timeoutMs()), PRODUCE_WAIT_MAX_MS);
+        acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
+    }
+
+    private void onConditionalProduce(InboundConnection source, Frame frame, ReplicationEvent event) {
+        ConditionalProduceRequestDecoder request =
+                reader.conditionalProduceRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        event.correlationId = request.correlationId();
+        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        event.leaderEpoch = request.leaderEpoch();
+        event.acks = AppendStage.ACKS_ALL;
+        event.isConditional = true;
+        event.expectedOffset = request.expectedOffset();
+        event.requiredEpoch = request.requiredEpoch();
+        if (Math.min(event.expectedOffset, event.requiredEpoch) < AppendConditions.NONE) {
+            event.fail(
+                    ErrorCode.INVALID_REQUEST,
+                    "conditions must be -1 or more: expectedOffset=" + event.expectedOffset + ", requiredEpoch="
+                            + event.requiredEpoch);
+        }
+        acceptProduce(source, frame, event, request.topicIdHigh(), request.timeoutMs());
+    }
+
+    private void acceptProduce(
+            InboundConnection source, Frame frame, ReplicationEvent event, long topicIdHigh, int timeoutMs) {
+        event.type = EventType.PRODUCE;
+        event.source = source;
+        int waitMs = Math.min(Math.max(0, timeoutMs), PRODUCE_WAIT_MAX_MS);
         event.deadlineNs = lane.nowNs() + waitMs * MILLISECOND_NS;
         event.buffer = frame.buffer();
         event.index = frame.payloadIndex();
         event.length = frame.payloadLength();
         if (event.acks < AppendStage.ACKS_ALL || event.acks > AppendStage.ACKS_LEADER) {
             event.fail(ErrorCode.INVALID_REQUEST, "acks must be -1, 0 or 1: acks=" + event.acks);
-        } else if (request.topicIdHigh() == GroupsTopic.ID_HIGH) {
+        } else if (topicIdHigh == GroupsTopic.ID_HIGH) {
             event.fail(ErrorCode.INVALID_REQUEST, "clients cannot write to the internal topic of consumer groups");
         } else if (source.isOverfull() || (event.acks == AppendStage.ACKS_ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
@@ -241,6 +269,26 @@ final class RequestDispatcher {
     private void onGroup(InboundConnection source, Frame frame) {
         if (!groups.onRequest(source, reader.groupRequest(frame.buffer(), frame.headerIndex(), frame.headerLength()))) {
             forward(source, frame, GroupRequestDecoder.TEMPLATE_ID);
+        }
+    }
+
+    private void onDeleteRecords(InboundConnection source, Frame frame, ReplicationEvent event) {
+        DeleteRecordsRequestDecoder request =
+                reader.deleteRecordsRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        event.type = EventType.DELETE_RECORDS;
+        event.source = source;
+        event.correlationId = request.correlationId();
+        event.logStartOffset = request.beforeOffset();
+        event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        if (request.topicIdHigh() == GroupsTopic.ID_HIGH) {
+            event.fail(ErrorCode.INVALID_REQUEST, "the records of an internal topic cannot be deleted");
+        } else if (event.partition != null
+                && context.image()
+                        .get()
+                        .topic(event.partition.id.topicId())
+                        .filter(topic -> !topic.config().hasRetention())
+                        .isPresent()) {
+            event.fail(ErrorCode.INVALID_REQUEST, "the topic has cleanup.policy=compact; set compact,delete first");
         }
     }
 

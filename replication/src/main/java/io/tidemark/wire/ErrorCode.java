@@ -100,7 +100,11 @@ public enum ErrorCode {
     /** The metadata of a committed offset is too long. */
     OFFSET_METADATA_TOO_LARGE(45, false, "the metadata of a committed offset is too long"),
     /** The group or its coordinator has reached a size limit. */
-    GROUP_MAX_SIZE_REACHED(46, false, "the group or its coordinator has reached a size limit");
+    GROUP_MAX_SIZE_REACHED(46, false, "the group or its coordinator has reached a size limit"),
+    /** The log does not end at the offset that a conditional append expects. */
+    OFFSET_MISMATCH(47, false, "the log does not end at the expected offset"),
+    /** The leader epoch that a conditional append requires has ended. */
+    FENCED_LEADER_EPOCH(48, false, "the required leader epoch has ended");
 
     private static final ErrorCode[] CODES = values();
 

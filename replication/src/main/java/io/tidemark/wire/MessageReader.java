@@ -2,8 +2,11 @@ package io.tidemark.wire;
 
 import io.tidemark.wire.sbe.AdminReplyDecoder;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
+import io.tidemark.wire.sbe.DeleteRecordsReplyDecoder;
+import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerReplyDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
@@ -59,6 +62,9 @@ public final class MessageReader {
     private final DescribeBrokerReplyDecoder describeBrokerReply = new DescribeBrokerReplyDecoder();
     private final GroupRequestDecoder groupRequest = new GroupRequestDecoder();
     private final GroupReplyDecoder groupReply = new GroupReplyDecoder();
+    private final DeleteRecordsReplyDecoder deleteRecordsReply = new DeleteRecordsReplyDecoder();
+    private final DeleteRecordsRequestDecoder deleteRecordsRequest = new DeleteRecordsRequestDecoder();
+    private final ConditionalProduceRequestDecoder conditionalProduceRequest = new ConditionalProduceRequestDecoder();
     private final WitnessRequestDecoder witnessRequest = new WitnessRequestDecoder();
     private final WitnessReplyDecoder witnessReply = new WitnessReplyDecoder();
 
@@ -180,5 +186,20 @@ public final class MessageReader {
     public GroupReplyDecoder groupReply(DirectBuffer buffer, int index, int length) {
         MessageShape.check(GroupReplyDecoder.TEMPLATE_ID, buffer, index, length);
         return groupReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public ConditionalProduceRequestDecoder conditionalProduceRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(ConditionalProduceRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return conditionalProduceRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public DeleteRecordsRequestDecoder deleteRecordsRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(DeleteRecordsRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return deleteRecordsRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public DeleteRecordsReplyDecoder deleteRecordsReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(DeleteRecordsReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return deleteRecordsReply.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

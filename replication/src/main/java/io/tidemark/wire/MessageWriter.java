@@ -2,8 +2,11 @@ package io.tidemark.wire;
 
 import io.tidemark.wire.sbe.AdminReplyEncoder;
 import io.tidemark.wire.sbe.AdminRequestEncoder;
+import io.tidemark.wire.sbe.ConditionalProduceRequestEncoder;
 import io.tidemark.wire.sbe.ConsumeReplyEncoder;
 import io.tidemark.wire.sbe.ConsumeRequestEncoder;
+import io.tidemark.wire.sbe.DeleteRecordsReplyEncoder;
+import io.tidemark.wire.sbe.DeleteRecordsRequestEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestEncoder;
 import io.tidemark.wire.sbe.FetchReplyEncoder;
@@ -61,6 +64,9 @@ public final class MessageWriter {
     private final DescribeBrokerReplyEncoder describeBrokerReply = new DescribeBrokerReplyEncoder();
     private final GroupRequestEncoder groupRequest = new GroupRequestEncoder();
     private final GroupReplyEncoder groupReply = new GroupReplyEncoder();
+    private final DeleteRecordsReplyEncoder deleteRecordsReply = new DeleteRecordsReplyEncoder();
+    private final DeleteRecordsRequestEncoder deleteRecordsRequest = new DeleteRecordsRequestEncoder();
+    private final ConditionalProduceRequestEncoder conditionalProduceRequest = new ConditionalProduceRequestEncoder();
     private final WitnessRequestEncoder witnessRequest = new WitnessRequestEncoder();
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
     private MessageEncoderFlyweight current = hello;
@@ -202,5 +208,20 @@ public final class MessageWriter {
     public GroupReplyEncoder groupReply() {
         current = groupReply;
         return groupReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public ConditionalProduceRequestEncoder conditionalProduceRequest() {
+        current = conditionalProduceRequest;
+        return conditionalProduceRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public DeleteRecordsRequestEncoder deleteRecordsRequest() {
+        current = deleteRecordsRequest;
+        return deleteRecordsRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public DeleteRecordsReplyEncoder deleteRecordsReply() {
+        current = deleteRecordsReply;
+        return deleteRecordsReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

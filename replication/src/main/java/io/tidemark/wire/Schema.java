@@ -70,6 +70,10 @@ public final class Schema {
         message(0, shape("DescribeBrokerReply", 22).group(shape("counters", 8).data("name")));
         message(0, shape("WitnessRequest", 20));
         message(0, shape("WitnessReply", 21));
+        addMessagesOfVersion1();
+    }
+
+    private void addMessagesOfVersion1() {
         message(
                 1,
                 shape("GroupRequest", 25)
@@ -84,6 +88,9 @@ public final class Schema {
                                 .data("memberId", "instanceId", "clientId", "subscription", "assignment"))
                         .group(shape("offsets", 32).data("topic", "metadata"))
                         .data("host", "memberId", "message"));
+        message(1, shape("ConditionalProduceRequest", 48));
+        message(1, shape("DeleteRecordsRequest", 36));
+        message(1, shape("DeleteRecordsReply", 26).data("message"));
     }
 
     /** Returns whether a peer with this schema version knows the message. */

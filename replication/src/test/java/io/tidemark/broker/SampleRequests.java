@@ -74,6 +74,24 @@ final class SampleRequests {
         all.add(group(new GroupRequest.Commit(
                 "g", Membership.NONE, List.of(new GroupOffset("t", new UUID(high, low), 0, 1, 0, "m")))));
         all.add(group(new GroupRequest.Join("g", "", "instance", "c", 100, 100, "consumer", entries)));
+        byte[] batch = produce(Compression.NONE, -1, 8).payload();
+        writer.conditionalProduceRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .leaderEpoch(-1)
+                .timeoutMs(100)
+                .expectedOffset(0)
+                .requiredEpoch(-1);
+        all.add(new Sample(Role.CLIENT, writer.copy(), batch));
+        writer.deleteRecordsRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .beforeOffset(0);
+        all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
         writer.initProducerIdRequest().correlationId(1).previousProducerId(7).previousEpoch((short) 0);
         all.add(written(Role.CLIENT));

@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.client.AppendCondition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records what clients sent and read, and checks it as a black box, like the queue checker in Jepsen's Redpanda test
@@ -35,6 +37,9 @@ final class History {
         long offset = -1;
         /** Whether the record was committed and then lost in an unclean election. */
         boolean isLost;
+        /** The condition of a conditional append. */
+        @Nullable
+        AppendCondition condition;
 
         Sent(long id, int producer, int partition, boolean waitsForAll, boolean idempotent) {
             this.id = id;

@@ -168,6 +168,7 @@ final class PartitionModel {
                     throw new SimViolation(
                             "I-18", "definitely rejected, then committed at " + ids.size() + ": " + sent);
                 }
+                ConditionalWriters.checkCommit(sent, ids.size(), batch.epoch());
                 ids.add(id);
             }
         }

@@ -13,6 +13,7 @@ final class Scenarios {
             AbsenceScenarios.class,
             CaseScenarios.class,
             ClientScenarios.class,
+            ConditionalScenarios.class,
             ControlScenarios.class,
             CorruptionScenarios.class,
             DiskScenarios.class,

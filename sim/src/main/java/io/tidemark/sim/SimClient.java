@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.client.Acks;
+import io.tidemark.client.AppendCondition;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumedRecord;
@@ -8,10 +9,12 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.NotEnoughReplicasException;
+import io.tidemark.client.OffsetMismatchException;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
@@ -342,6 +345,28 @@ final class SimClient extends SimProcess {
             history.end(record, History.Outcome.REFUSED, -1);
         }
         return record;
+    }
+
+    History.Sent appendIf(Producer producer, int number, int partition, AppendCondition condition) {
+        History.Sent record = history.send(number, partition, true, true);
+        record.condition = condition;
+        pending.add(record);
+        ProducerRecord content =
+                new ProducerRecord(TOPIC, History.key(record.id), History.value(record.id, Long.BYTES));
+        var unused = producer.appendIf(TOPIC, partition, condition, List.of(content))
+                .whenComplete((position, failure) ->
+                        // An election that loses the winner can restore an attempt of the loser.
+                        onOutcome(
+                                record,
+                                position,
+                                world.knobs().lossy() && failure instanceof OffsetMismatchException lost
+                                        ? lost.withUnknownOutcome()
+                                        : failure));
+        return record;
+    }
+
+    boolean isSending() {
+        return sends;
     }
 
     private void onOutcome(History.Sent record, @Nullable RecordPosition position, @Nullable Throwable failure) {

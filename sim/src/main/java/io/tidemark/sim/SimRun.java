@@ -5,6 +5,7 @@ import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -134,6 +135,9 @@ final class SimRun {
         start(cluster);
         nemesis.plan(faults);
         cluster.clients().forEach(SimClient::work);
+        if (seed % 10 == 9) {
+            new ConditionalWriters(cluster, cluster.clients().get(0)).work(new SplittableRandom(seed));
+        }
         if (hasEmbeddedClients) {
             cluster.hosts().enable();
         }

@@ -55,7 +55,8 @@ public final class LogAppender {
         timestampDifferenceMaxMs = state.config().timestampDifferenceMax().toMillis();
     }
 
-    private long end() {
+    /** Returns the next offset, counting buffered batches. */
+    public long end() {
         return gatheredEnd == Log.NO_OFFSET ? state.view().endOffset() : gatheredEnd;
     }
 

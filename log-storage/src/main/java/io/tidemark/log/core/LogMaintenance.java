@@ -124,6 +124,11 @@ public final class LogMaintenance {
         }
     }
 
+    /** Returns the result of {@link Log#scheduleDeleteBefore} that is ready for a checkpoint, or null. */
+    public @Nullable LogStartChange prepareScheduledStart() throws IOException {
+        return retention.prepareScheduled(flusher);
+    }
+
     public LogStartChange startChange(long startOffset, long truncations) {
         return new LogStartChange(state, startOffset, truncations);
     }

@@ -15,8 +15,10 @@ import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks segment ages and deletes the oldest segments. Age counts from this node's last append, as observed or, for an
@@ -32,6 +34,7 @@ public final class LogRetention {
     private final SnapshotFiles snapshots;
     private final Long2LongHashMap storedAtMs = new Long2LongHashMap(UNKNOWN);
     private final LogFacts facts = new LogFacts();
+    private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
     /** Base offset of the oldest segment at the last check. */
     private long knownFrom;
 
@@ -230,6 +233,41 @@ public final class LogRetention {
             } catch (final IOException e) {
                 throw state.fail("records cannot be deleted", e);
             }
+        }
+    }
+
+    /** Requests a higher log start, keeping the highest request. Thread-safe. */
+    public void schedule(long offset) {
+        final LogStartChange change = new LogStartChange(state, offset, state.truncations());
+        final LogView view = state.view();
+        if (offset > view.endOffset()) {
+            throw new OffsetOutOfRangeException(
+                    state.partition().toString(), offset, view.startOffset(), view.endOffset());
+        }
+        scheduled.updateAndGet(
+                known -> known != null && known.isCurrent() && known.startOffset() >= offset ? known : change);
+    }
+
+    /** Returns the scheduled log start if it can be applied now, after flushing the records below it. */
+    @Nullable
+    LogStartChange prepareScheduled(LogFlusher flusher) throws IOException {
+        final LogStartChange change = scheduled.get();
+        if (change == null) {
+            return null;
+        }
+        synchronized (state.flushLock()) {
+            final long offset = change.startOffset();
+            final boolean isInRange = offset > state.view().startOffset()
+                    && offset <= state.view().endOffset();
+            if (state.isClosed() || state.isFailed() || !change.isCurrent() || !isInRange) {
+                scheduled.compareAndSet(change, null);
+                return null;
+            }
+            if (offset > state.retentionLimit().getAsLong()) {
+                return null;
+            }
+            flusher.forceUpTo(offset);
+            return change;
         }
     }
 

@@ -21,6 +21,7 @@ import org.agrona.collections.LongArrayList;
  */
 public final class StoreRetention {
     private final OffsetCheckpoints offsets;
+    private final ScheduledDeletions scheduled;
     private final long intervalMs;
     private final long bytesMax;
     private long lastMs;
@@ -33,19 +34,21 @@ public final class StoreRetention {
 
     public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, long nowMs) {
         this.offsets = offsets;
+        this.scheduled = new ScheduledDeletions(offsets);
         this.intervalMs = config.retentionInterval().toMillis();
         this.bytesMax = config.bytesMax();
         this.lastMs = nowMs - intervalMs;
     }
 
     public int run(List<Log> open, long nowMs) throws IOException {
+        final int work = scheduled.run(open, nowMs);
         if (nowMs - lastMs < intervalMs) {
-            return 0;
+            return work;
         }
         lastMs = nowMs;
         try {
             decide(open, nowMs);
-            return act(RetentionPolicy.capped(facts, decisions, bytesMax), nowMs);
+            return work + act(RetentionPolicy.capped(facts, decisions, bytesMax), nowMs);
         } finally {
             logs.clear();
             truncations.clear();

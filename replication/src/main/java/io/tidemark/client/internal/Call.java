@@ -51,6 +51,11 @@ abstract class Call<T> implements ReplyHandler {
 
     abstract void encode(MessageWriter writer, long correlationId);
 
+    /** Sends the encoded request. */
+    void send(BrokerConnection connection, long correlationId, MessageWriter writer, long untilNs) {
+        connection.request(correlationId, writer, untilNs, this);
+    }
+
     /** Handles the reply by calling {@link #complete}, {@link #retry} or {@link #fail}. */
     abstract void decode(MessageReader messages, Frame frame);
 
@@ -82,6 +87,11 @@ abstract class Call<T> implements ReplyHandler {
         lastFailure = reason;
         pausing = true;
         retried = true;
+    }
+
+    /** Fails like a timeout, for another reason. */
+    final void giveUp(String reason) {
+        fail(timedOut(lastCode, what + " " + reason + ", lastFailure=" + lastFailure));
     }
 
     /** Creates the timeout exception from the last error. */
@@ -127,7 +137,7 @@ abstract class Call<T> implements ReplyHandler {
             askAtNs = Deadlines.after(nowNs, BrokerConnection.OVERDUE_NS);
             final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);
-            connection.request(correlationId, writer, deadlineNs, this);
+            send(connection, correlationId, writer, deadlineNs);
         } else if (connection != null) {
             lastFailure = connection.address() + ": " + connection.lastFailure();
         }

@@ -16,6 +16,7 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -132,6 +133,29 @@ final class ClientAdmin implements Admin {
                 AdminRequests.deleteTopic(name, topicId, brokerTimeoutMs()),
                 ErrorCode.UNKNOWN_TOPIC,
                 deadlineNs());
+    }
+
+    @Override
+    public long deleteRecords(String topic, int partition, long beforeOffset) {
+        final String where = "topic=" + Objects.requireNonNull(topic, "topic") + ", partition=" + partition;
+        if (partition < 0 || beforeOffset < -1) {
+            throw new IllegalArgumentException("the partition must be 0 or more, and the offset -1 or more: " + where
+                    + ", beforeOffset=" + beforeOffset);
+        }
+        final long deadlineNs = deadlineNs();
+        final TopicDescription known = context.agent().awaitFreshTopic(topic, partition, context.requestTimeoutNs());
+        if (partition >= known.partitions().size()) {
+            throw new UnknownTopicException("unknown partition: " + where + ", partitions="
+                    + known.partitions().size());
+        }
+        // An older replica would keep the records, so check the versions before deleting any.
+        context.agent().ask(new DeleteRecordsCall(known, partition, 0, context.metadata(), deadlineNs));
+        try {
+            return context.agent()
+                    .ask(new DeleteRecordsCall(known, partition, beforeOffset, context.metadata(), deadlineNs));
+        } catch (TidemarkException failure) {
+            throw failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE ? failure : failure.withUnknownOutcome();
+        }
     }
 
     @Override

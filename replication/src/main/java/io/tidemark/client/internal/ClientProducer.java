@@ -2,6 +2,7 @@ package io.tidemark.client.internal;
 
 import static io.tidemark.client.internal.DeferredSends.copy;
 
+import io.tidemark.client.AppendCondition;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.OffsetCallback;
@@ -48,6 +49,7 @@ final class ClientProducer implements Producer {
     private final BatchPool pool;
     private final Sender sender;
     private final DeferredSends deferred;
+    private final ConditionalAppends conditional;
     private final ConcurrentHashMap<String, TopicQueues> topics = new ConcurrentHashMap<>();
     private final long blockTimeoutNs;
     private final long deliveryTimeoutNs;
@@ -78,6 +80,7 @@ final class ClientProducer implements Producer {
         this.sender = new Sender(config, pool, context, this::onCompleted);
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
+        this.conditional = new ConditionalAppends(config, context, codec);
         this.deferred = new DeferredSends(agent, config.bufferBytes(), deliveryTimeoutNs);
     }
 
@@ -489,11 +492,21 @@ final class ClientProducer implements Producer {
     }
 
     @Override
+    public CompletableFuture<RecordPosition> appendIf(
+            String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
+        checkOpen();
+        return TopicNames.isLegal(topic)
+                ? conditional.add(ConditionalBatch.of(topic, partition, condition, records, epochClock.time()))
+                : CompletableFuture.failedFuture(TopicNames.illegal(topic));
+    }
+
+    @Override
     public void flush() {
         if (agent.isOwnThread()) {
             throw new IllegalStateException("flush called from a callback: it would deadlock");
         }
         deferred.awaitAll();
+        conditional.flush();
         final List<PartitionQueue> queues = allQueues();
         final long[] targets = new long[queues.size()];
         for (int i = 0; i < targets.length; i++) {
@@ -517,7 +530,7 @@ final class ClientProducer implements Producer {
         }
     }
 
-    private static TidemarkException flushInterrupted(InterruptedException cause) {
+    static TidemarkException flushInterrupted(InterruptedException cause) {
         return new TidemarkException(
                 ErrorCode.REQUEST_TIMED_OUT,
                 "interrupted while flushing; the records are still being sent",
@@ -597,6 +610,7 @@ final class ClientProducer implements Producer {
 
     private boolean isFlushed() {
         return deferred.isEmpty()
+                && conditional.isIdle()
                 && allQueues().stream().allMatch(queue -> queue.completedCount() == queue.appendedCount());
     }
 
@@ -609,6 +623,7 @@ final class ClientProducer implements Producer {
         ended = failure;
         sender.failAll(allQueues(), failure);
         deferred.failAll(failure);
+        conditional.failAll(failure);
         finished.complete(true);
         flushLock.lock();
         try {

@@ -24,6 +24,7 @@ public final class TopicCommand implements Runnable {
                 .addSubcommand(new TopicAddPartitionsCommand(terminal))
                 .addSubcommand(new TopicAlterCommand(terminal))
                 .addSubcommand(new TopicDeleteCommand(terminal))
+                .addSubcommand(new TopicDeleteRecordsCommand(terminal))
                 .addSubcommand(ReassignCommand.create(terminal))
                 .addSubcommand(new TopicElectPreferredCommand(terminal))
                 .addSubcommand(new TopicElectUncleanCommand(terminal));
@@ -34,7 +35,7 @@ public final class TopicCommand implements Runnable {
         if (spec != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "missing command: create, list, describe, add-partitions, alter, delete, reassign, "
+                    "missing command: create, list, describe, add-partitions, alter, delete, delete-records, reassign, "
                             + "elect-preferred or elect-unclean");
         }
     }

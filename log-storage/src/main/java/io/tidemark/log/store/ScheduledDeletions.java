@@ -1,0 +1,71 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Applies {@link Log#scheduleDeleteBefore}, with one checkpoint write for all logs. Maintenance thread only. */
+final class ScheduledDeletions {
+    private static final long INTERVAL_MS = 100;
+
+    private final OffsetCheckpoints offsets;
+    private final Map<LogMaintenance, LogStartChange> due = new LinkedHashMap<>();
+    private long nextMs = Long.MIN_VALUE;
+
+    ScheduledDeletions(OffsetCheckpoints offsets) {
+        this.offsets = offsets;
+    }
+
+    int run(List<Log> open, long nowMs) throws IOException {
+        if (nowMs < nextMs) {
+            return 0;
+        }
+        nextMs = nowMs + INTERVAL_MS;
+        try {
+            for (int i = 0; i < open.size(); i++) {
+                prepare(LogMaintenance.of(open.get(i)));
+            }
+            if (!due.isEmpty()) {
+                offsets.raiseLogStarts(List.copyOf(due.values()));
+                due.forEach(ScheduledDeletions::delete);
+            }
+            return due.size();
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // The requests stay scheduled.
+            return 0;
+        } finally {
+            due.clear();
+        }
+    }
+
+    private void prepare(LogMaintenance log) {
+        try {
+            final LogStartChange change = log.prepareScheduledStart();
+            if (change != null) {
+                due.put(log, change);
+            }
+        } catch (final IOException | RuntimeException e) {
+            onFailure(log, e);
+        }
+    }
+
+    private static void delete(LogMaintenance log, LogStartChange change) {
+        try {
+            log.delete(change.startOffset(), change.truncations());
+        } catch (final IOException | RuntimeException e) {
+            onFailure(log, e);
+        }
+    }
+
+    private static void onFailure(LogMaintenance log, Exception cause) {
+        if (!NoDescriptorException.explains(cause)) {
+            log.fail(cause);
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.client.BackPressureException;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.log.BatchBuilder;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One producer's conditional appends, of which one per partition is in flight. They have their own producer id, so a
+ * rejection leaves no gap in the sequence of ordinary sends. Client thread only, except where noted.
+ */
+final class ConditionalAppends {
+    private final ProducerConfig config;
+    private final ClientAgent.Context context;
+    private final BatchBuilder codec;
+    private final ProducerIdentity identity = new ProducerIdentity(true);
+    private final Map<Target, Partition> partitions = new HashMap<>();
+    private final Set<Append> incomplete = ConcurrentHashMap.newKeySet();
+    private final int memoryBytes;
+    private final Semaphore memory;
+    private volatile @Nullable TidemarkException ended;
+
+    private record Target(String topic, int partition) {}
+
+    /** The caller may cancel {@code result}, so a flush waits for {@code done}. */
+    private record Append(
+            ConditionalBatch batch,
+            ConditionalAppendCall call,
+            int bytes,
+            CompletableFuture<RecordPosition> result,
+            CountDownLatch done) {}
+
+    private static final class Partition {
+        private final ArrayDeque<ConditionalAppendCall> queue = new ArrayDeque<>();
+        private int nextSequence;
+    }
+
+    ConditionalAppends(ProducerConfig config, ClientAgent.Context context, BatchBuilder codec) {
+        this.config = config;
+        this.context = context;
+        this.codec = codec;
+        this.memoryBytes = (int) Math.min(Integer.MAX_VALUE, config.bufferBytes());
+        this.memory = new Semaphore(memoryBytes, true);
+    }
+
+    /** Thread-safe. */
+    CompletableFuture<RecordPosition> add(ConditionalBatch batch) {
+        final int bytes = Math.min(memoryBytes, batch.bytes());
+        if (!reserve(bytes)) {
+            batch.free();
+            throw new BackPressureException("timed out or interrupted waiting for buffer memory: " + batch
+                    + ", bufferBytes=" + config.bufferBytes() + "; append more slowly, or raise bufferBytes");
+        }
+        final long deadlineNs =
+                Deadlines.after(context.clock().nanoTime(), Deadlines.durationNs(config.deliveryTimeout()));
+        final ConditionalAppendCall call =
+                new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
+        final Append append = new Append(batch, call, bytes, new SendFuture(context.agent()), new CountDownLatch(1));
+        incomplete.add(append);
+        try {
+            context.agent().execute(() -> enqueue(append));
+        } catch (TidemarkException closed) {
+            complete(append, null, closed);
+        }
+        return append.result;
+    }
+
+    private boolean reserve(int bytes) {
+        try {
+            return memory.tryAcquire(bytes)
+                    || (!context.agent().isOwnThread()
+                            && memory.tryAcquire(
+                                    bytes, Deadlines.durationNs(config.blockTimeout()), TimeUnit.NANOSECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private void enqueue(Append append) {
+        final ConditionalBatch batch = append.batch;
+        if (ended != null) {
+            complete(append, null, ended);
+            return;
+        }
+        final Partition partition =
+                partitions.computeIfAbsent(new Target(batch.topic(), batch.partition()), key -> new Partition());
+        batch.builder().compressionOf(codec);
+        append.call.sequence(partition.nextSequence);
+        partition.nextSequence = (partition.nextSequence + batch.builder().recordCount()) & Integer.MAX_VALUE;
+        partition.queue.addLast(append.call);
+        var unused = append.call.result().whenComplete((position, failure) -> {
+            partition.queue.removeFirst();
+            if (ended == null && !partition.queue.isEmpty()) {
+                context.calls().add(partition.queue.getFirst());
+                context.agent().wakeUp();
+            }
+            complete(append, position, failure);
+            context.agent().clearInterrupt();
+        });
+        if (partition.queue.size() == 1) {
+            context.calls().add(append.call);
+        }
+    }
+
+    private void complete(Append append, @Nullable RecordPosition position, @Nullable Throwable failure) {
+        append.batch.free();
+        memory.release(append.bytes);
+        if (failure == null) {
+            append.result.complete(Objects.requireNonNull(position));
+        } else {
+            append.result.completeExceptionally(append.call.withOutcome(failure));
+        }
+        incomplete.remove(append);
+        append.done.countDown();
+    }
+
+    /** Waits for all appends made so far, whatever their outcome. Any thread but the client's. */
+    void flush() {
+        try {
+            for (Append append : List.copyOf(incomplete)) {
+                append.done.await();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw ClientProducer.flushInterrupted(e);
+        }
+    }
+
+    /** Thread-safe. */
+    boolean isIdle() {
+        return incomplete.isEmpty();
+    }
+
+    void failAll(TidemarkException failure) {
+        ended = failure;
+        partitions.values().forEach(partition -> List.copyOf(partition.queue).forEach(call -> call.fail(failure)));
+    }
+}
