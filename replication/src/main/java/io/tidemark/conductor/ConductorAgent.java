@@ -83,6 +83,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final ConductorQueue queue;
     private final CoordinationCalls calls;
     private final ClusterView view = new ClusterView();
+    private final MissedElections missedElections = new MissedElections(view);
     private Lanes lanes = new Lanes(List.of());
     private LaneWatchdog laneWatchdog;
     private int port;
@@ -256,6 +257,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             count += controller.tick(nowNs);
             count += current.detector().tick(nowNs);
             count += current.state().tick(nowNs);
+            count += missedElections.tick(current.state(), nowNs);
             count += current.failedReplicas().tick(nowNs);
             count += rollbacks.tick(current.session().registration(), nowNs);
             count += view.publish() ? 1 : 0;
@@ -370,6 +372,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     @Override
     public void connectionLost(int broker, long incarnation) {
         queue.execute(inService(() -> running().detector().connectionLost(broker, incarnation, nowNs)));
+    }
+
+    @Override
+    public void laterEpochSeen(PartitionId id, int leaderEpoch) {
+        missedElections.report(id, leaderEpoch);
     }
 
     @Override

@@ -252,6 +252,9 @@ public final class FetchService {
     private void evaluate(FetchEntry entry, long nowNs) {
         ErrorCode code = check(entry, nowNs);
         ServedPartition partition = entry.partition;
+        if (code == ErrorCode.UNKNOWN_EPOCH && partition != null) {
+            faults.onUnknownEpoch(partition.id, entry.leaderEpoch);
+        }
         if (code == ErrorCode.DIVERGED && partition != null) {
             entry.setDiverged(partition.log.endOffsetForEpoch(entry.lastFetchedEpoch));
         } else {

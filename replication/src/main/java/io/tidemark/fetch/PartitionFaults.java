@@ -1,8 +1,9 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.partition.PartitionId;
 
-/** Receives log failures, so that only the affected partitions are fenced. */
+/** Receives the problems of single partitions, so that the others are unaffected. */
 public interface PartitionFaults {
     /** Reports a failed log. The partition is fenced after the current event, not during this call. */
     void onFault(ServedPartition partition, Throwable cause);
@@ -15,4 +16,7 @@ public interface PartitionFaults {
      * the current batch of work may be its cause.
      */
     void onTouch(ServedPartition partition);
+
+    /** Reports a fetch in a leader epoch that this lane does not know yet. */
+    void onUnknownEpoch(PartitionId id, int leaderEpoch);
 }

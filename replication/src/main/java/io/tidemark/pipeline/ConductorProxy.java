@@ -28,4 +28,7 @@ public interface ConductorProxy {
 
     /** Reports that the lane has fenced itself and now rejects every request. */
     void laneFailed(Throwable cause);
+
+    /** Reports that a follower knows a later leader epoch than the lane. May be called at any rate. */
+    void laterEpochSeen(PartitionId id, int leaderEpoch);
 }

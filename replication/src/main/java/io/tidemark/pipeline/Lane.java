@@ -61,8 +61,8 @@ final class Lane implements ReplicaSink {
     private final PartitionMap<ServedPartition> served = new PartitionMap<>();
     private final Long2ObjectHashMap<InboundConnection> connections = new Long2ObjectHashMap<>();
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
-    private final LaneFaults faults = new LaneFaults();
-    private final FullLogs fullLogs = new FullLogs(faults);
+    private final LaneFaults faults;
+    private final FullLogs fullLogs;
     private final LocalAcceptor<InboundConnection> localClients = new LocalAcceptor<>(this::accept);
     private final AppendStage append;
     private final ProgressStage progress;
@@ -83,6 +83,8 @@ final class Lane implements ReplicaSink {
     private long nextHourNs;
 
     Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync) {
+        faults = new LaneFaults(context.conductor());
+        fullLogs = new FullLogs(faults);
         this.context = context;
         this.ring = ring;
         this.transport = transport;

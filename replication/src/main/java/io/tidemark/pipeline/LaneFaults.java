@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.fetch.PartitionFaults;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
@@ -16,6 +17,17 @@ final class LaneFaults implements PartitionFaults {
     private final ArrayList<LanePartition> touched = new ArrayList<>();
     private final ArrayList<LanePartition> failed = new ArrayList<>();
     private final ArrayList<Throwable> causes = new ArrayList<>();
+
+    private final ConductorProxy conductor;
+
+    LaneFaults(ConductorProxy conductor) {
+        this.conductor = conductor;
+    }
+
+    @Override
+    public void onUnknownEpoch(PartitionId id, int leaderEpoch) {
+        conductor.laterEpochSeen(id, leaderEpoch);
+    }
 
     @Override
     public void onFault(ServedPartition partition, Throwable cause) {

@@ -270,4 +270,9 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     public void onTouch(ServedPartition touched) {
         // Only memory errors make this matter.
     }
+
+    @Override
+    public void onUnknownEpoch(PartitionId id, int leaderEpoch) {
+        throw new AssertionError(id);
+    }
 }

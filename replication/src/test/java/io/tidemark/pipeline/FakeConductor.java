@@ -55,4 +55,9 @@ final class FakeConductor implements ConductorProxy {
     public void laneFailed(Throwable cause) {
         laneFailure = cause;
     }
+
+    @Override
+    public void laterEpochSeen(PartitionId id, int leaderEpoch) {
+        // Tests apply partition states themselves.
+    }
 }

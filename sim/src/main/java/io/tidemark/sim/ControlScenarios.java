@@ -129,6 +129,25 @@ final class ControlScenarios {
         }
     }
 
+    // The remaining follower's fetches reveal the election, long before the controller's silence would.
+    void shouldLeadWhenElectedByAControllerThatCannotReachIt() {
+        try (Scenario scenario = new Scenario(4, 3, 2)) {
+            SimBroker controller = scenario.awaitFreeController();
+            SimBroker leader = scenario.leader();
+            SimBroker next = scenario.replica(0, leader);
+            scenario.commit(1);
+            scenario.cut(controller, next);
+            scenario.kill(leader);
+            scenario.await("the election is stored", () -> scenario.leader() == next);
+
+            scenario.runFor(4 * SECOND_NS);
+            assertEquals("LEADER", scenario.log(next).role);
+            scenario.commit(1);
+            scenario.heal(controller, next);
+            scenario.end();
+        }
+    }
+
     // C-08: the number of coordination requests grows with the changed partitions only; no broker reloads everything.
     void shouldAskLittleOfTheServiceWhenManyLeadersDie() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
