@@ -17,11 +17,13 @@ final class PartitionCheck {
 
     private static final String RECOVERED = "tidemark.recovered";
     private static final String REPLICA = "tidemark.replica";
+    private static final String CLEANER = "tidemark.cleaner";
     private static final String FAILED = "tidemark.failed";
     private static final String MISSING = "tidemark.missing";
     private static final Pattern KNOWN =
-            Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated)"
-                    + "|leader-epoch-checkpoint|partition\\.metadata|tidemark\\.(recovered|failed|missing|replica)");
+            Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
+                    + "|leader-epoch-checkpoint|partition\\.metadata"
+ + "|tidemark\\.(recovered|failed|missing|replica|cleaner)");
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -34,6 +36,9 @@ final class PartitionCheck {
     private final Path directory;
     private final StopState stop;
     private final boolean gapsAllowed;
+    /** Compaction leaves gaps within segments, but none between them. */
+    private final boolean isCompacted;
+
     private final RecordCheck records;
     private final Consumer<Finding> findings;
     private final EpochCheck epochs;
@@ -49,6 +54,7 @@ final class PartitionCheck {
         this.directory = directory;
         this.stop = stop;
         this.gapsAllowed = gapsAllowed;
+        this.isCompacted = Files.exists(directory.resolve(CLEANER));
         this.records = records;
         this.findings = findings;
         this.epochs = new EpochCheck(directory, findings);
@@ -68,7 +74,7 @@ final class PartitionCheck {
         }
         if (stop.isClean()) {
             // Snapshots are not fsynced. After a crash they may be invalid, and the broker validates them before use.
-            snapshots = new SnapshotCheck(directory, findings);
+            snapshots = new SnapshotCheck(directory, isCompacted, findings);
         }
         checkSize(segments);
         startOffset = baseOffset(segments.get(0));
@@ -119,7 +125,11 @@ final class PartitionCheck {
             } else if (name.equals(RECOVERED)) {
                 checkRecovered(entry);
             } else if (name.equals(REPLICA)) {
-                checkReplicaMetadata(entry);
+                checkSealed(entry, "replica metadata", "the next start rewrites it");
+            } else if (name.equals(CLEANER)) {
+                checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
+            } else if (name.endsWith(".merge")) {
+                checkSealed(entry, "merge marker", Finding.FETCH);
             } else if (name.equals(FAILED)) {
                 checkFailed(entry);
             } else if (name.equals(MISSING)) {
@@ -153,7 +163,7 @@ final class PartitionCheck {
         }
     }
 
-    private void checkReplicaMetadata(Path file) throws IOException {
+    private void checkSealed(Path file, String what, String advice) throws IOException {
         try {
             String text = SmallFiles.read(file);
             if (text != null) {
@@ -163,8 +173,7 @@ final class PartitionCheck {
             report(
                     file,
                     corrupt.position(),
-                    "replica metadata is corrupt: " + corrupt.what(),
-                    "the next start rewrites it");
+                    what + " is corrupt: " + corrupt.what(), advice);
         }
     }
 
@@ -298,7 +307,7 @@ final class PartitionCheck {
         } else if (batch.lastOffset() >= nextBase) {
             problem =
                     "batch reaches into the next segment: lastOffset=" + batch.lastOffset() + ", next base=" + nextBase;
-        } else if (batch.baseOffset() > endOffset && !gapsAllowed) {
+        } else if (batch.baseOffset() > endOffset && !gapsAllowed && !isCompacted) {
             problem = "offsets are missing before the batch: from=" + endOffset + ", to=" + batch.baseOffset();
         } else if (batch.leaderEpoch() < lastEpoch) {
             problem = "leader epochs decrease: baseOffset=" + batch.baseOffset() + ", leaderEpoch="

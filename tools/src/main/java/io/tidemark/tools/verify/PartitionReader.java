@@ -35,7 +35,30 @@ public final class PartitionReader implements AutoCloseable {
             }
         }
         files.sort(null);
+        for (int i = 0; i < files.size(); i++) {
+            long end = mergedEnd(files.get(i));
+            while (i + 1 < files.size() && baseOffset(files.get(i + 1)) < end) {
+                files.remove(i + 1);
+            }
+        }
         return files;
+    }
+
+    /** Returns the end of a segment that has a merge marker, which replaces the segments that it overlaps; else 0. */
+    private static long mergedEnd(Path segment) throws IOException {
+        if (!Files.exists(Path.of(segment.toString().replaceFirst("\\.log$", ".merge")))) {
+            return 0;
+        }
+        try (SegmentReader reader = new SegmentReader(segment, Long.MAX_VALUE)) {
+            long end = 0;
+            for (LoggedBatch batch = reader.next(); batch != null; batch = reader.next()) {
+                end = batch.lastOffset() + 1;
+            }
+            return end;
+        } catch (InvalidLogException corrupt) {
+            // Reported when the caller reads the segment.
+            return 0;
+        }
     }
 
     public static boolean isSegment(Path file) {

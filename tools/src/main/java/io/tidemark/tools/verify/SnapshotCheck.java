@@ -17,6 +17,8 @@ final class SnapshotCheck {
     private record Claim(Path file, SnapshotReader.Entry entry) {}
 
     private final Consumer<Finding> findings;
+    /** Compaction may have removed or split the batches that a snapshot refers to. */
+    private final boolean isCompacted;
     /** By last offset. */
     private final Map<Long, List<Claim>> claims = new HashMap<>();
     /** By the offset in their names. */
@@ -24,8 +26,9 @@ final class SnapshotCheck {
 
     private final Map<Long, SnapshotReader> snapshots = new HashMap<>();
 
-    SnapshotCheck(Path directory, Consumer<Finding> findings) throws IOException {
+    SnapshotCheck(Path directory, boolean isCompacted, Consumer<Finding> findings) throws IOException {
         this.findings = findings;
+        this.isCompacted = isCompacted;
         for (Path file : PartitionCheck.entriesOf(directory)) {
             String name = String.valueOf(file.getFileName());
             if (name.matches("\\d{20}\\" + SnapshotReader.SUFFIX)) {
@@ -42,7 +45,7 @@ final class SnapshotCheck {
             for (SnapshotReader.Entry entry : snapshot.entries()) {
                 if (entry.lastOffset() >= offset) {
                     report(file, entry.position(), "snapshot refers to a batch after its offset: " + entry.fields());
-                } else if (entry.lastOffset() >= 0) {
+                } else if (entry.lastOffset() >= 0 && !isCompacted) {
                     claims.computeIfAbsent(entry.lastOffset(), key -> new ArrayList<>())
                             .add(new Claim(file, entry));
                 }
