@@ -26,7 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code log verify} and {@code log dump} on compacted logs. */
 class CompactedLogCommandTest {
-    private static final LogConfig CONFIG = LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).segmentBytes(4096).batchBytesMax(1024).indexIntervalBytes(100).build();
+    private static final LogConfig CONFIG = LogConfig.builder()
+            .cleanupPolicy(CleanupPolicy.COMPACT)
+            .segmentBytes(4096)
+            .batchBytesMax(1024)
+            .indexIntervalBytes(100)
+            .build();
 
     @TempDir
     Path data;
@@ -34,7 +39,10 @@ class CompactedLogCommandTest {
     private static void fill(Log log) {
         for (int i = 0; i < 80; i++) {
             BatchBuilder batch = new BatchBuilder(1024).compression(i % 2 == 0 ? Compression.GZIP : Compression.NONE);
-            batch.append(i, ("key" + i % 5).getBytes(UTF_8), ((i < 75 ? "stale" : "fresh") + "v".repeat(90)).getBytes(UTF_8));
+            batch.append(
+                    i,
+                    ("key" + i % 5).getBytes(UTF_8),
+                    ((i < 75 ? "stale" : "fresh") + "v".repeat(90)).getBytes(UTF_8));
             batch.append(1000 - i, "deleted".getBytes(UTF_8), null);
             log.append(batch.buffer(), 0, batch.build(7, (short) 0, 2 * i), i / 30);
         }
@@ -45,7 +53,8 @@ class CompactedLogCommandTest {
         assertEquals(0, verify.exitCode(), verify.describe());
         CommandRun dump = CommandRun.of("log", "dump", "--records", data.toString());
         assertEquals(0, dump.exitCode(), dump.describe());
-        assertEquals(5, dump.out().lines().filter(line -> line.contains("fresh")).count(), dump.describe());
+        assertEquals(
+                5, dump.out().lines().filter(line -> line.contains("fresh")).count(), dump.describe());
         assertFalse(dump.out().contains("stale"), dump.describe());
     }
 
@@ -58,7 +67,9 @@ class CompactedLogCommandTest {
         }
         assertValid();
         Files.delete(PartitionReader.segmentsOf(data.resolve("log-0")).get(1));
-        assertTrue(CommandRun.of("log", "verify", data.toString()).out().contains("offsets are missing before the segment"));
+        assertTrue(CommandRun.of("log", "verify", data.toString())
+                .out()
+                .contains("offsets are missing before the segment"));
     }
 
     @Test
@@ -70,7 +81,10 @@ class CompactedLogCommandTest {
             fill(log);
             log.compact();
             log.append(new byte[1], new byte[1]);
-            disk.failAll(FaultyFileSystem.Call.DELETE, path -> path.toString().endsWith(".log"), new IOException("injected"));
+            disk.failAll(
+                    FaultyFileSystem.Call.DELETE,
+                    path -> path.toString().endsWith(".log"),
+                    new IOException("injected"));
             assertThrows(StorageException.class, log::compact);
         } finally {
             store.abandon();

@@ -23,7 +23,7 @@ final class PartitionCheck {
     private static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
- + "|tidemark\\.(recovered|failed|missing|replica|cleaner)");
+                    + "|tidemark\\.(recovered|failed|missing|replica|cleaner)");
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -170,10 +170,7 @@ final class PartitionCheck {
                 SmallFiles.verifyChecksum(file, text);
             }
         } catch (InvalidLogException corrupt) {
-            report(
-                    file,
-                    corrupt.position(),
-                    what + " is corrupt: " + corrupt.what(), advice);
+            report(file, corrupt.position(), what + " is corrupt: " + corrupt.what(), advice);
         }
     }
 
