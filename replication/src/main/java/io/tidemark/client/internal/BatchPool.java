@@ -39,7 +39,7 @@ final class BatchPool {
 
     /** Returns a batch with room for a record of this size, or null if the pool is exhausted or closed. */
     @Nullable
-    ProducerBatch tryAcquire(int contentBytes) {
+    ProducerBatch tryAcquire(int contentBytes, int segmentBytes) {
         final int capacity = capacityFor(contentBytes);
         lock.lock();
         try {
@@ -54,7 +54,7 @@ final class BatchPool {
                 batch = new ProducerBatch(capacity, codec);
             }
             inUse += weight(capacity);
-            batch.fillTo(Math.min(batchBytes, limit.bytes()));
+            batch.fillTo(Math.min(batchBytes, Math.min(segmentBytes, limit.bytes())));
             return batch;
         } finally {
             lock.unlock();

@@ -33,6 +33,7 @@ final class PartitionQueue {
     /** Whether there is an open or ready batch. Written under the lock; the sender reads it without locking. */
     private volatile boolean hasBatches;
 
+    private volatile int segmentBytes = Integer.MAX_VALUE;
     private volatile boolean windowFull;
     private @Nullable PartitionQueue nextListed;
 
@@ -60,6 +61,11 @@ final class PartitionQueue {
 
     int partition() {
         return partition;
+    }
+
+    /** Sets the topic's segment size, which also limits a batch. Thread-safe. */
+    void segmentBytes(int bytes) {
+        segmentBytes = bytes;
     }
 
     /**
@@ -96,7 +102,7 @@ final class PartitionQueue {
             ready.addLast(open);
             open = null;
         }
-        final ProducerBatch batch = pool.tryAcquire(contentBytes);
+        final ProducerBatch batch = pool.tryAcquire(contentBytes, segmentBytes);
         if (batch != null) {
             batch.begin(nowNs, Deadlines.after(nowNs, deliveryTimeoutNs));
             open = batch;

@@ -3,6 +3,7 @@ package io.tidemark.client.internal;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.Partitioner;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.controller.TopicConfig;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +23,7 @@ final class TopicQueues {
     private final AtomicInteger turn;
     private volatile AtomicReferenceArray<PartitionQueue> queues = new AtomicReferenceArray<>(0);
     private volatile @Nullable Choice choice;
+    private int segmentBytes = Integer.MAX_VALUE;
 
     /** The seed selects the first partition for records without a key, so that short-lived producers use them all. */
     TopicQueues(String topic, BatchPool pool, long deliveryTimeoutNs, long seed) {
@@ -118,9 +120,19 @@ final class TopicQueues {
                         .filter(partition -> view.address(partition.leader()) != null)
                         .map(PartitionDescription::partition)
                         .toList();
+        if (description != null) {
+            limitBatches(description.settings().get(TopicConfig.SEGMENT_BYTES));
+        }
         final Choice fresh = new Choice(view, count, withLeader);
         choice = fresh;
         return fresh;
+    }
+
+    private synchronized void limitBatches(@Nullable String setting) {
+        segmentBytes = setting == null ? Integer.MAX_VALUE : Integer.parseInt(setting);
+        for (int i = 0; i < queues.length(); i++) {
+            queues.get(i).segmentBytes(segmentBytes);
+        }
     }
 
     private PartitionQueue queue(int partition) {
@@ -138,6 +150,7 @@ final class TopicQueues {
             final AtomicReferenceArray<PartitionQueue> grown = new AtomicReferenceArray<>(count);
             for (int i = 0; i < count; i++) {
                 grown.set(i, i < known.length() ? known.get(i) : new PartitionQueue(topic, i, pool, deliveryTimeoutNs));
+                grown.get(i).segmentBytes(segmentBytes);
             }
             queues = grown;
         }

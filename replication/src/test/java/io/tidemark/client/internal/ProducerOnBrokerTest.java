@@ -14,9 +14,11 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.Compression;
@@ -185,5 +187,23 @@ class ProducerOnBrokerTest {
                         .join()
                         .offset());
         assertEquals(List.of("t"), admin.listTopics());
+    }
+
+    @Test
+    void shouldKeepBatchesWithinTheSegmentSizeOfTheTopic() {
+        client.admin()
+                .createTopic(NewTopic.builder("small")
+                        .partitions(1)
+                        .setting("segment.bytes", "16384")
+                        .build());
+        Producer producer = client.producer(ProducerConfig.builder()
+                .linger(FOREVER)
+                .deliveryTimeout(FOREVER)
+                .build());
+        CompletableFuture<RecordPosition> first = producer.send("small", null, new byte[10_000]);
+        CompletableFuture<RecordPosition> second = producer.send("small", null, new byte[10_000]);
+        assertEquals(0, first.join().offset(), "sent without a flush, because its batch is full");
+        producer.flush();
+        assertEquals(1, second.join().offset());
     }
 }
