@@ -303,7 +303,9 @@ public record ConsumerConfig(
             if (groupId == null && (groupInstanceId != null || enableAutoCommit)) {
                 problems.add("groupId=null, but groupInstanceId and enableAutoCommit need a group");
             }
-            checkPositive("sessionTimeout", sessionTimeout, problems);
+            if (sessionTimeout == null || sessionTimeout.compareTo(Duration.ofMillis(100)) < 0 || sessionTimeout.compareTo(Duration.ofMinutes(30)) > 0) {
+problems.add("sessionTimeout=" + sessionTimeout + ", allowed: 100 ms to 30 min");
+}
             checkPositive("heartbeatInterval", heartbeatInterval, problems);
             checkPositive("maxPollInterval", maxPollInterval, problems);
             checkPositive("autoCommitInterval", autoCommitInterval, problems);

@@ -62,7 +62,7 @@ final class ChunkReader {
             }
             if (chunk.isStale()) {
                 remove(queue, chunk);
-            } else if (failure != null && deliveredCount == 0) {
+            } else if (failure != null && deliveredCount == 0 && !mustStop(chunk)) {
                 remove(queue, chunk);
                 resetOrThrow(chunk.source(), failure);
             } else if (failure == null && deliver(chunk, handler)) {
