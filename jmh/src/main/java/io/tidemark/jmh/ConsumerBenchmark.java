@@ -55,7 +55,8 @@ public class ConsumerBenchmark {
         cluster.createTopic(TOPIC);
         byte[] value = new byte[valueBytes];
         // Lingering gives every run the same full batches. A failed send makes the read time out.
-        try (Producer producer = cluster.client().producer(ProducerConfig.builder().linger(Duration.ofSeconds(1)).build())) {
+        try (Producer producer = cluster.client()
+                .producer(ProducerConfig.builder().linger(Duration.ofSeconds(1)).build())) {
             for (int i = 0; i < RECORDS; i++) {
                 producer.send(TOPIC, null, value, (position, failure) -> {});
             }

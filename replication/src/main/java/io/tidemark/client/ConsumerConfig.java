@@ -3,10 +3,11 @@ package io.tidemark.client;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,20 +92,26 @@ public record ConsumerConfig(
      * @throws IllegalArgumentException listing every invalid value
      */
     public static ConsumerConfig from(Properties properties) {
-        Map<String, String> values = new TreeMap<>();
-        properties.stringPropertyNames().forEach(key -> values.put(key, properties.getProperty(key)));
-        properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+        ClientProperties source = new ClientProperties(properties);
         Builder builder = builder();
-        List<String> problems = new ArrayList<>();
-        values.forEach((key, value) -> {
-            try {
-                builder.set(key, value.strip());
-            } catch (IllegalArgumentException e) {
-                problems.add(key + "=" + value + ", allowed: "
-                        + (e instanceof NumberFormatException ? "an integer" : e.getMessage()));
-            }
-        });
-        return builder.build(problems);
+        Map<String, Boolean> flags = Map.of("true", true, "false", false);
+        Map<String, OffsetReset> policies = new HashMap<>();
+        for (OffsetReset policy : OffsetReset.values()) {
+            policies.put(policy.name().toLowerCase(Locale.ROOT), policy);
+        }
+        source.text("max.partition.fetch.bytes", text -> builder.fetchMaxBytes(Integer.parseInt(text)));
+        source.millis("fetch.max.wait.ms", builder::fetchMaxWait);
+        source.text("max.poll.records", text -> builder.maxPollRecords(Integer.parseInt(text)));
+        source.choice("auto.offset.reset", policies, builder::autoOffsetReset);
+        source.choice("read.in.place", flags, builder::readInPlace);
+        source.text("group.id", builder::groupId);
+        source.text("group.instance.id", builder::groupInstanceId);
+        source.millis("session.timeout.ms", builder::sessionTimeout);
+        source.millis("heartbeat.interval.ms", builder::heartbeatInterval);
+        source.millis("max.poll.interval.ms", builder::maxPollInterval);
+        source.choice("enable.auto.commit", flags, builder::enableAutoCommit);
+        source.millis("auto.commit.interval.ms", builder::autoCommitInterval);
+        return builder.build(source.problems());
     }
 
     /** Builds the configuration. Not thread-safe. */
@@ -222,40 +229,6 @@ public record ConsumerConfig(
             return this;
         }
 
-        private Builder set(String key, String value) {
-            return switch (key) {
-                case "max.partition.fetch.bytes" -> fetchMaxBytes(Integer.parseInt(value));
-                case "fetch.max.wait.ms" -> fetchMaxWait(Duration.ofMillis(Long.parseLong(value)));
-                case "max.poll.records" -> maxPollRecords(Integer.parseInt(value));
-                case "auto.offset.reset" -> autoOffsetReset(parseReset(value));
-                case "read.in.place" -> readInPlace(parseBoolean(value));
-                case "group.id" -> groupId(value);
-                case "group.instance.id" -> groupInstanceId(value);
-                case "session.timeout.ms" -> sessionTimeout(Duration.ofMillis(Long.parseLong(value)));
-                case "heartbeat.interval.ms" -> heartbeatInterval(Duration.ofMillis(Long.parseLong(value)));
-                case "max.poll.interval.ms" -> maxPollInterval(Duration.ofMillis(Long.parseLong(value)));
-                case "enable.auto.commit" -> enableAutoCommit(parseBoolean(value));
-                case "auto.commit.interval.ms" -> autoCommitInterval(Duration.ofMillis(Long.parseLong(value)));
-                default -> this;
-            };
-        }
-
-        private static OffsetReset parseReset(String value) {
-            for (OffsetReset policy : OffsetReset.values()) {
-                if (policy.name().equalsIgnoreCase(value)) {
-                    return policy;
-                }
-            }
-            throw new IllegalArgumentException("earliest, latest, none or default");
-        }
-
-        private static boolean parseBoolean(String value) {
-            if (!"true".equalsIgnoreCase(value) && !"false".equalsIgnoreCase(value)) {
-                throw new IllegalArgumentException("true or false");
-            }
-            return Boolean.parseBoolean(value);
-        }
-
         /**
          * Validates the values and returns the configuration.
          *
@@ -303,9 +276,11 @@ public record ConsumerConfig(
             if (groupId == null && (groupInstanceId != null || enableAutoCommit)) {
                 problems.add("groupId=null, but groupInstanceId and enableAutoCommit need a group");
             }
-            if (sessionTimeout == null || sessionTimeout.compareTo(Duration.ofMillis(100)) < 0 || sessionTimeout.compareTo(Duration.ofMinutes(30)) > 0) {
-problems.add("sessionTimeout=" + sessionTimeout + ", allowed: 100 ms to 30 min");
-}
+            if (sessionTimeout == null
+                    || sessionTimeout.compareTo(Duration.ofMillis(100)) < 0
+                    || sessionTimeout.compareTo(Duration.ofMinutes(30)) > 0) {
+                problems.add("sessionTimeout=" + sessionTimeout + ", allowed: 100 ms to 30 min");
+            }
             checkPositive("heartbeatInterval", heartbeatInterval, problems);
             checkPositive("maxPollInterval", maxPollInterval, problems);
             checkPositive("autoCommitInterval", autoCommitInterval, problems);

@@ -71,7 +71,9 @@ class ConsumerControlTest extends ConsumerFixture {
         Consumer consumer = assigned(ConsumerConfig.builder(), P0);
         assertEquals(Map.of(P0, 0L, P1, 0L), consumer.beginningOffsets(List.of(P0, P1)));
         assertEquals(Map.of(P1, 10L), consumer.endOffsets(List.of(P1)));
-        assertEquals(Map.of(P1, new OffsetAndTimestamp(4, FIRST_MS + 4000)), consumer.offsetsForTimes(Map.of(P0, Long.MAX_VALUE, P1, FIRST_MS + 3001)));
+        assertEquals(
+                Map.of(P1, new OffsetAndTimestamp(4, FIRST_MS + 4000)),
+                consumer.offsetsForTimes(Map.of(P0, Long.MAX_VALUE, P1, FIRST_MS + 3001)));
         consumer.seekToTime(Instant.ofEpochMilli(FIRST_MS + 8000));
         assertEquals(List.of(8L, 9L), offsets(consumer.poll(WAIT)));
         consumer.seekToTime(Instant.MIN);
@@ -113,7 +115,9 @@ class ConsumerControlTest extends ConsumerFixture {
         assertThrows(IllegalStateException.class, () -> consumer.subscribe("t"));
         assertThrows(IllegalStateException.class, () -> consumer.pause(List.of(P0, P1)));
         assertThrows(IllegalStateException.class, () -> client.consumer().commit());
-        assertThrows(TidemarkException.class, () -> consumer.commit(Map.of(P0, new OffsetAndMetadata(1, "x".repeat(70_000)))));
+        assertThrows(
+                TidemarkException.class,
+                () -> consumer.commit(Map.of(P0, new OffsetAndMetadata(1, "x".repeat(70_000)))));
         assertEquals(10, consumer.poll(Duration.ofSeconds(Long.MAX_VALUE)).size());
         assertEquals(List.of(), consumer.poll(Duration.ofSeconds(Long.MIN_VALUE)));
     }
@@ -126,7 +130,8 @@ class ConsumerControlTest extends ConsumerFixture {
         try (Client remote = Client.connect(broker.address())) {
             remote.producer().send("t", 0, null, new byte[size]).join();
             for (Client reader : List.of(remote, broker.client())) {
-                Consumer consumer = reader.consumer(ConsumerConfig.builder().fetchMaxBytes(1024).build());
+                Consumer consumer = reader.consumer(
+                        ConsumerConfig.builder().fetchMaxBytes(1024).build());
                 consumer.assign("t", 0);
                 assertArrayEquals(new byte[size], read(consumer, 11).get(10).value());
             }

@@ -52,9 +52,13 @@ abstract class ConsumerFixture {
 
     /** Writes one batch. */
     void produce(TopicPartition to, int count) {
-        try (Producer producer = client.producer(ProducerConfig.builder().linger(Duration.ofSeconds(10)).build())) {
+        try (Producer producer = client.producer(
+                ProducerConfig.builder().linger(Duration.ofSeconds(10)).build())) {
             for (int i = 0; i < count; i++) {
-                producer.send(new ProducerRecord(to.topic(), to.partition(), null, new byte[1]).withTimestamp(FIRST_MS + 1000L * i), (position, failure) -> {});
+                producer.send(
+                        new ProducerRecord(to.topic(), to.partition(), null, new byte[1])
+                                .withTimestamp(FIRST_MS + 1000L * i),
+                        (position, failure) -> {});
             }
         }
     }

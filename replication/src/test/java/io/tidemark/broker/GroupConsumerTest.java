@@ -27,7 +27,10 @@ class GroupConsumerTest extends ConsumerFixture {
 
     /** The session outlasts the test, so partitions move only because a member leaves. */
     private static ConsumerConfig.Builder config() {
-        return ConsumerConfig.builder().groupId("g").sessionTimeout(Duration.ofMinutes(10)).heartbeatInterval(Duration.ofMillis(20));
+        return ConsumerConfig.builder()
+                .groupId("g")
+                .sessionTimeout(Duration.ofMinutes(10))
+                .heartbeatInterval(Duration.ofMillis(20));
     }
 
     private Consumer member(ConsumerConfig.Builder config) {
@@ -110,18 +113,28 @@ class GroupConsumerTest extends ConsumerFixture {
         assertEquals(Map.of(P1, new OffsetAndMetadata(10, "done")), resumed.committed(List.of(P1)));
         resumed.assign("t");
         assertEquals(List.of(8L, 9L), offsets(resumed.poll(WAIT)));
-        assertEquals(new OffsetAndMetadata(10, cluster.state("t", 0).leaderEpoch(), ""), resumed.commitAsync().join().get(P0));
+        assertEquals(
+                new OffsetAndMetadata(10, cluster.state("t", 0).leaderEpoch(), ""),
+                resumed.commitAsync().join().get(P0));
     }
 
     @Test
     void shouldCommitAutomaticallyOnlyWhatWasDelivered() {
         Duration forever = Duration.ofSeconds(Long.MAX_VALUE);
-        try (Consumer consumer = member(config().enableAutoCommit(true).autoCommitInterval(forever).maxPollInterval(forever).maxPollRecords(3))) {
+        try (Consumer consumer = member(config().enableAutoCommit(true)
+                .autoCommitInterval(forever)
+                .maxPollInterval(forever)
+                .maxPollRecords(3))) {
             read(consumer, 3);
         }
         Consumer next = member(config().enableAutoCommit(true).autoCommitInterval(Duration.ofMillis(10)));
         read(next, 17);
-        pollUntil(() -> next.committed(List.of(P0, P1)).values().stream().mapToLong(OffsetAndMetadata::offset).sum() == 20, next);
+        pollUntil(
+                () -> next.committed(List.of(P0, P1)).values().stream()
+                                .mapToLong(OffsetAndMetadata::offset)
+                                .sum()
+                        == 20,
+                next);
     }
 
     @Test
@@ -147,7 +160,9 @@ class GroupConsumerTest extends ConsumerFixture {
         read(first, 20);
         Consumer second = member(config().groupInstanceId("a"));
         read(second, 20);
-        assertEquals(ErrorCode.FENCED_INSTANCE_ID, assertThrows(TidemarkException.class, () -> first.poll(WAIT)).reason());
+        assertEquals(
+                ErrorCode.FENCED_INSTANCE_ID,
+                assertThrows(TidemarkException.class, () -> first.poll(WAIT)).reason());
         second.close();
 
         client.admin().addPartitions("t", 3);

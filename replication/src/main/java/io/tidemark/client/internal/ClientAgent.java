@@ -468,10 +468,10 @@ final class ClientAgent implements Agent, IdleStrategy {
     }
 
     /** Lets the consumers finish their commits and leave their groups before the client stops. Thread-safe. */
-    void closeConsumers() {
-        if (ended == null) {
-            ClientConsumer.closeAll(consumers, "the client is closed");
-        }
+    CompletableFuture<Void> closeConsumers() {
+        return CompletableFuture.allOf(consumers.stream()
+                .map(consumer -> consumer.beginClose("the client is closed"))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Waits for a close that the client thread performs, unless a callback blocks that thread. */

@@ -448,24 +448,19 @@ final class ClientConsumer implements Consumer {
                 group.release();
             }
         } finally {
-            closeAll(List.of(this), "the consumer is closed");
+            final CompletableFuture<?> done = beginClose("the consumer is closed");
+            if (group != null && !context.agent().isOwnThread()) {
+                awaitLeave(done);
+            }
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /** Closes consumers, and waits a few seconds at most for their commits and leaves. Thread-safe. */
-    static void closeAll(Collection<ClientConsumer> consumers, String reason) {
-        final List<CompletableFuture<?>> leaving = new ArrayList<>();
-        for (ClientConsumer consumer : consumers) {
-            if (consumer.beginClose(reason)) {
-                leaving.add(consumer.ended);
-            }
-        }
+    private static void awaitLeave(CompletableFuture<?> done) {
         try {
-            CompletableFuture.allOf(leaving.toArray(CompletableFuture<?>[]::new))
-                    .get(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
+            done.get(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
@@ -473,8 +468,8 @@ final class ClientConsumer implements Consumer {
         }
     }
 
-    /** Returns whether the caller should wait for the end. */
-    private boolean beginClose(String reason) {
+    /** Completes when the commits in flight are done and the member has left. Thread-safe. */
+    CompletableFuture<?> beginClose(String reason) {
         chunks.end(new ClientClosedException(reason));
         try {
             context.agent().execute(() -> {
@@ -486,9 +481,9 @@ final class ClientConsumer implements Consumer {
             });
         } catch (ClientClosedException e) {
             // The client has ended the consumer.
-            return false;
+            return CompletableFuture.completedFuture(true);
         }
-        return group != null && !context.agent().isOwnThread();
+        return ended;
     }
 
     /** Returns the number of fetches sent. Client thread only. */

@@ -2,13 +2,11 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.WakeupException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -95,8 +93,8 @@ final class ConsumerWaits {
 
     /** Refreshes a topic's metadata, unless called from a callback, and checks that it has the partition. */
     TopicDescription topic(String topic, int partition) {
-        if (!TopicPartition.isValidTopic(Objects.requireNonNull(topic, "topic"))) {
-            throw new UnknownTopicException("unknown topic: topic=" + topic + "; that is not a valid topic name");
+        if (!TopicNames.isLegal(topic)) {
+            throw TopicNames.illegal(topic);
         }
         final ClientAgent agent = context.agent();
         final TopicDescription found = agent.isOwnThread()

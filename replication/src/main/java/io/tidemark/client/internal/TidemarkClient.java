@@ -147,11 +147,10 @@ public final class TidemarkClient implements Client {
         if (timeoutNs > 0) {
             drain(List.of(this), timeoutNs);
         }
-        agent.closeConsumers();
         thread.stop();
     }
 
-    /** Flushes and closes the producers of several clients, within one default close timeout. */
+    /** Closes the producers and then the consumers of several clients, within one default close timeout. */
     public static void drain(List<TidemarkClient> clients) {
         drain(clients, CLOSE_TIMEOUT.toNanos());
     }
@@ -160,7 +159,7 @@ public final class TidemarkClient implements Client {
     private static void drain(List<TidemarkClient> clients, long timeoutNs) {
         final CompletableFuture<?> all = CompletableFuture.allOf(clients.stream()
                 .filter(client -> !client.agent.isOwnThread() && !client.agent.isStopping())
-                .map(client -> client.agent.drain())
+                .map(client -> client.agent.drain().thenCompose(flushed -> client.agent.closeConsumers()))
                 .toArray(CompletableFuture<?>[]::new));
         boolean interrupted = Thread.interrupted();
         try {
@@ -168,7 +167,7 @@ public final class TidemarkClient implements Client {
         } catch (InterruptedException | ExecutionException | TimeoutException e) {
             interrupted |= e instanceof InterruptedException;
             LOG.warn(
-                    "closing the client before all sends are confirmed: timeoutMs={}, cause={}",
+                    "closing the client before all sends and commits are confirmed: timeoutMs={}, cause={}",
                     TimeUnit.NANOSECONDS.toMillis(timeoutNs),
                     e.toString());
         }

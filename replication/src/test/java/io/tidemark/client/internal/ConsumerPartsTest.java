@@ -28,27 +28,42 @@ class ConsumerPartsTest {
     @Test
     void shouldAssignRangesToTheSubscribersOfEachTopic() {
         GroupReply.Member malformed = new GroupReply.Member("d", "", "", new byte[3], new byte[0]);
-        List<GroupRequest.Entry> shares = RangeAssignor.assign(List.of(member("b", "t", "u"), member("a", "t"), member("c", "u"), malformed), topic -> 3);
+        List<GroupRequest.Entry> shares = RangeAssignor.assign(
+                List.of(member("b", "t", "u"), member("a", "t"), member("c", "u"), malformed), topic -> 3);
         assertEquals(
                 List.of("a[t-0, t-1]", "b[t-2, u-0, u-1]", "c[u-2]", "d[]"),
-                shares.stream().map(share -> share.name() + ConsumerProtocol.decodeAssignment(share.content())).toList());
+                shares.stream()
+                        .map(share -> share.name() + ConsumerProtocol.decodeAssignment(share.content()))
+                        .toList());
     }
 
     @Test
     void shouldWriteKafkasVersionZero() {
         HexFormat hex = HexFormat.of();
-        assertEquals("0000" + "00000001" + "000174" + "00000004" + "00000007", hex.formatHex(ConsumerProtocol.encodeSubscription(List.of("t"), 7)));
-        assertEquals("0000" + "00000001" + "000174" + "00000001" + "00000002" + "ffffffff", hex.formatHex(ConsumerProtocol.encodeAssignment(List.of(new TopicPartition("t", 2)))));
+        assertEquals(
+                "0000" + "00000001" + "000174" + "00000004" + "00000007",
+                hex.formatHex(ConsumerProtocol.encodeSubscription(List.of("t"), 7)));
+        assertEquals(
+                "0000" + "00000001" + "000174" + "00000001" + "00000002" + "ffffffff",
+                hex.formatHex(ConsumerProtocol.encodeAssignment(List.of(new TopicPartition("t", 2)))));
     }
 
     @Test
     void shouldReadPropertiesAndListEveryProblem() {
         Properties properties = new Properties();
         properties.putAll(Map.of("group.id", "g", "max.poll.records", 7, "auto.offset.reset", "latest", "acks", "1"));
-        assertEquals(ConsumerConfig.builder().groupId("g").maxPollRecords(7).autoOffsetReset(OffsetReset.LATEST).build(), ConsumerConfig.from(properties));
+        assertEquals(
+                ConsumerConfig.builder()
+                        .groupId("g")
+                        .maxPollRecords(7)
+                        .autoOffsetReset(OffsetReset.LATEST)
+                        .build(),
+                ConsumerConfig.from(properties));
 
         properties.putAll(Map.of("enable.auto.commit", "yes", "session.timeout.ms", "1"));
-        String message = String.valueOf(assertThrows(IllegalArgumentException.class, () -> ConsumerConfig.from(properties)).getMessage());
+        String message =
+                String.valueOf(assertThrows(IllegalArgumentException.class, () -> ConsumerConfig.from(properties))
+                        .getMessage());
         assertTrue(message.contains("enable.auto.commit=yes") && message.contains("sessionTimeout="), message);
     }
 
@@ -56,7 +71,8 @@ class ConsumerPartsTest {
     void shouldWarnWhileNoBrokerIsReachable() throws InterruptedException {
         FakeCluster cluster = new FakeCluster(1);
         cluster.createTopic("t", 1);
-        try (CapturedLog log = new CapturedLog(Fetcher.class); Client client = Client.connect(cluster.addresses())) {
+        try (CapturedLog log = new CapturedLog(Fetcher.class);
+                Client client = Client.connect(cluster.addresses())) {
             Consumer consumer = client.consumer();
             consumer.assign("t");
             cluster.close();
