@@ -421,7 +421,7 @@ public final class LogStore implements AutoCloseable {
     /**
      * Changes the settings of an open log, including its retention, until it is closed. Has no effect if it is not
      * open. Sizes apply from the next segment. The durability, the index settings and {@code timestampDifferenceMax}
-     * keep the values that the log was opened with. Does not block.
+     * keep the values that the log was opened with, and so does the size limit for appended batches. Does not block.
      */
     public void reconfigure(TopicPartition tp, LogConfig config) {
         Objects.requireNonNull(config, "config");

@@ -288,6 +288,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.RESERVE_BYTES.get(values.byName);
     }
 
+    /** Returns the maximum heap for the key map of compaction. */
+    public int cleanerMemoryBytes() {
+        return BrokerSetting.CLEANER_MEMORY_BYTES.get(values.byName);
+    }
+
     /** Returns the period in which all closed segments are checked for corruption. */
     public Duration scrubInterval() {
         return BrokerSetting.SCRUB_INTERVAL.get(values.byName);
@@ -620,6 +625,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder scrubInterval(Duration value) {
             return set(BrokerSetting.SCRUB_INTERVAL, value);
+        }
+
+        /**
+         * Sets the maximum heap for the key map of compaction. 1 KiB to 1 GiB; default a sixteenth of the heap, at most
+         * 128 MiB. Key: {@code cleaner.memory.bytes}.
+         */
+        public Builder cleanerMemoryBytes(int value) {
+            return set(BrokerSetting.CLEANER_MEMORY_BYTES, value);
         }
 
         /**

@@ -98,6 +98,12 @@ record BrokerSetting<T>(
     static final BrokerSetting<Long> DATA_BYTES_MAX = limit("dataBytesMax", "data.bytes.max", 0);
     static final BrokerSetting<Long> RESERVE_BYTES = longInteger(
             "reserveBytes", "reserve.bytes", LogStoreConfig.RESERVE_BY_DISK, LogStoreConfig.RESERVE_BY_DISK);
+    static final BrokerSetting<Integer> CLEANER_MEMORY_BYTES = integer(
+            "cleanerMemoryBytes",
+            "cleaner.memory.bytes",
+            (int) LogStoreConfig.builder().build().cleanerMemoryBytes(),
+            KIB,
+            GIB);
     static final BrokerSetting<Duration> SCRUB_INTERVAL =
             duration("scrubInterval", "scrub.interval.ms", ofDays(7), Duration.ZERO, ofDays(365));
     static final BrokerSetting<Duration> FLUSH_INTERVAL =

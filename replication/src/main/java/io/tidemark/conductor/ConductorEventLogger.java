@@ -8,6 +8,7 @@ import io.tidemark.log.DiskFullException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
+import io.tidemark.pipeline.OutdatedReplicaException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -160,6 +161,14 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void logFailed(String partition, Throwable cause) {
+        if (cause instanceof OutdatedReplicaException) {
+            LOG.warn(
+                    "Broker {} quarantines its compacted log of {} and copies it again: {}",
+                    brokerId,
+                    partition,
+                    cause.getMessage());
+            return;
+        }
         LOG.error(
                 "Broker {} took its replica of {} offline: the log failed and will be reopened; check the" + " disk",
                 brokerId,

@@ -14,7 +14,6 @@ import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.LogHandle;
 import io.tidemark.pipeline.PartitionGauge;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -218,15 +217,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     @Override
     public void configure(TopicPartition topicPartition, TopicConfig config) {
-        long ageMs = config.retentionMs().orElse(TopicConfig.NO_LIMIT);
-        long bytes = config.retentionBytes().orElse(TopicConfig.NO_LIMIT);
-        Duration age = ageMs == TopicConfig.NO_LIMIT ? LogConfig.FOREVER : Duration.ofMillis(ageMs);
-        store.changeRetention(
-                topicPartition,
-                config.retentionMs().isEmpty() ? logConfig.retentionAge() : age,
-                config.retentionBytes().isEmpty()
-                        ? logConfig.retentionBytes()
-                        : bytes == TopicConfig.NO_LIMIT ? LogConfig.UNLIMITED : bytes);
+        store.reconfigure(topicPartition, TopicLogConfig.of(logConfig, config));
     }
 
     @Override

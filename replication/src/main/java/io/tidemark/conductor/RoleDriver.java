@@ -13,6 +13,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.LogHandle;
+import io.tidemark.pipeline.OutdatedReplicaException;
 import io.tidemark.pipeline.PartitionAssignment;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -51,7 +52,7 @@ final class RoleDriver {
          */
         CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced);
 
-        /** Applies the topic's retention settings without blocking. */
+        /** Applies the topic's settings without blocking. */
         void configure(TopicPartition topicPartition, TopicConfig config);
 
         /** Saves a copy of the partition's metadata beside its log, in the background. */
@@ -244,9 +245,10 @@ final class RoleDriver {
         }
     }
 
+    /** An outdated compacted log is replaced like a corrupt one. */
     private static boolean isCorruption(@Nullable Throwable cause) {
         Throwable each = cause;
-        while (each != null && !(each instanceof CorruptLogException)) {
+        while (each != null && !(each instanceof CorruptLogException || each instanceof OutdatedReplicaException)) {
             each = each.getCause();
         }
         return each != null;

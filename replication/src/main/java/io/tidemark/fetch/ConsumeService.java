@@ -1,9 +1,11 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.EpochEnd;
+import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
+import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
@@ -37,6 +39,8 @@ public final class ConsumeService {
     private final int parkedMax;
     private final MessageWriter writer = new MessageWriter();
     private final LogSlice[] slices = {new LogSlice()};
+    private final LogSlice ahead = new LogSlice();
+    private final RecordBatch batch = new RecordBatch();
     private final ArrayList<ServedPartition> withParked = new ArrayList<>();
     private final ArrayList<ServedPartition> moved = new ArrayList<>();
     private final ArrayDeque<ParkedConsume> pool = new ArrayDeque<>();
@@ -292,10 +296,13 @@ public final class ConsumeService {
             if (!partition.log.read(consume.fetchOffset, consume.maxBytes, highWatermark, slice)) {
                 return false;
             }
+            skipEmptyBatches(partition.log, consume.maxBytes, highWatermark, slice);
         } catch (OffsetOutOfRangeException e) {
+            slice.close();
             replyEmpty(consume, requester, partition, ErrorCode.OFFSET_OUT_OF_RANGE);
             return true;
         } catch (StorageException e) {
+            slice.close();
             if (!NoDescriptorException.explains(e)) {
                 faults.onFault(partition, e);
             }
@@ -311,6 +318,32 @@ public final class ConsumeService {
         requester.connection().send(writer.buffer(), 0, writer.length(), slices, 1);
         requester.onSent();
         return true;
+    }
+
+    /** Compaction leaves empty batches, and some Kafka clients stall on a reply that has nothing else. */
+    private void skipEmptyBatches(Log log, int maxBytes, long highWatermark, LogSlice slice) {
+        while (slice.nextOffset() < highWatermark
+                && hasNoRecords(slice)
+                && log.read(slice.nextOffset(), maxBytes, highWatermark, ahead)) {
+            ahead.transferTo(slice);
+        }
+    }
+
+    private boolean hasNoRecords(LogSlice slice) {
+        int end = slice.index() + slice.length();
+        try {
+            for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
+                batch.wrap(slice.buffer(), at, end - at);
+                if (batch.recordCount() != 0) {
+                    return false;
+                }
+                batch.ensureValid();
+            }
+            return true;
+        } catch (InvalidBatchException corrupt) {
+            // Not skipped, so that the corruption is reported.
+            return false;
+        }
     }
 
     private void replyEmpty(

@@ -21,6 +21,7 @@ final class FetchEntry {
     int leaderEpoch;
     long fetchOffset;
     int lastFetchedEpoch;
+    long cleanedOffset;
     ReplicaStorage storage = ReplicaStorage.WRITABLE;
     boolean armed;
     /** Whether the entry is queued in {@link FetchSession#ready}. */
@@ -46,6 +47,7 @@ final class FetchEntry {
 
     long sentHighWatermark = -1;
     long sentLogStartOffset = -1;
+    long sentTombstoneLimit;
 
     FetchEntry(FetchSession session, PartitionId id) {
         this.session = session;

@@ -123,6 +123,8 @@ public final class FetchService {
             entry.leaderEpoch = p.leaderEpoch();
             entry.fetchOffset = p.fetchOffset();
             entry.lastFetchedEpoch = p.lastFetchedEpoch();
+            // The field is negative if the follower is too old to compact.
+            entry.cleanedOffset = Math.max(0, p.cleanedOffset());
             entry.storage = p.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
             entry.armed = true;
             entry.stalled = entry.storage == ReplicaStorage.FULL;
@@ -175,7 +177,7 @@ public final class FetchService {
         return paused;
     }
 
-    /** Called when the high watermark or log start offset changes. */
+    /** Called when the high watermark, log start offset or tombstone limit changes. */
     public void onOffsetUpdate(ServedPartition partition) {
         ArrayList<FetchEntry> entries = partition.entries;
         for (int i = 0; i < entries.size(); i++) {
@@ -478,7 +480,8 @@ public final class FetchService {
                 PartitionLeader leader = partition.leader();
                 if (leader != null
                         && (leader.highWatermark() != entry.sentHighWatermark
-                                || partition.log.logStartOffset() != entry.sentLogStartOffset)) {
+                                || partition.log.logStartOffset() != entry.sentLogStartOffset
+                                || partition.compaction().tombstoneLimit() != entry.sentTombstoneLimit)) {
                     chosen[chosenCount++] = entry;
                 }
             }
@@ -495,6 +498,8 @@ public final class FetchService {
             PartitionLeader leader = partition == null ? null : partition.leader();
             long highWatermark = leader == null ? -1 : leader.highWatermark();
             long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
+            entry.sentTombstoneLimit =
+                    partition == null ? 0 : partition.compaction().tombstoneLimit();
             UUID topicId = entry.id.topicId();
             group.next()
                     .topicIdHigh(topicId.getMostSignificantBits())
@@ -506,6 +511,7 @@ public final class FetchService {
                     .divergingEndOffset(entry.divergingEndOffset)
                     .highWatermark(highWatermark)
                     .logStartOffset(logStartOffset)
+                    .tombstoneLimit(entry.sentTombstoneLimit)
                     .payloadLength(entry.payloadLength);
             entry.sentHighWatermark = highWatermark;
             entry.sentLogStartOffset = logStartOffset;

@@ -22,6 +22,8 @@ public final class FollowedPartition {
     boolean fetchQueued;
 
     boolean isDiskFull;
+    long reportedCleanedOffset;
+    long leaderTombstoneLimit;
     boolean backingOff;
     long backOffUntilNs;
     /** Whether fetching is paused until {@link FollowerFetcher#onFlushed}. */
@@ -68,5 +70,14 @@ public final class FollowedPartition {
 
     public boolean isFollowed() {
         return leader != null;
+    }
+
+    /** Returns the tombstone limit in the reply that is being delivered. */
+    public long leaderTombstoneLimit() {
+        return leaderTombstoneLimit;
+    }
+
+    long cleanedOffset() {
+        return log.config().cleanupPolicy().compacts() ? log.cleanedOffset() : 0;
     }
 }

@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,7 @@ final class LeaderConnection implements ConnectionHandler {
 
     private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final long MILLISECOND_NS = 1_000_000L;
+    private static final long CLEANED_CHECK_NS = 500 * MILLISECOND_NS;
 
     private enum Phase {
         IDLE,
@@ -67,6 +69,9 @@ final class LeaderConnection implements ConnectionHandler {
     private final ArrayDeque<PartitionId> forgotten = new ArrayDeque<>();
     /** Forgotten partitions whose logs failed. They keep the connection open until the leader has replied. */
     private final Set<PartitionId> failedLogs = new HashSet<>();
+
+    private final Consumer<FollowedPartition> reportIfCleaned = this::reportIfCleaned;
+    private long nextCleanedCheckNs = Long.MIN_VALUE;
 
     private @Nullable BrokerRegistration registration;
     private @Nullable Connection connection;
@@ -362,12 +367,25 @@ final class LeaderConnection implements ConnectionHandler {
             }
             index += length;
         }
+        long nowNs = fetcher.sink().nowNs();
+        if (nowNs >= nextCleanedCheckNs) {
+            nextCleanedCheckNs = nowNs + CLEANED_CHECK_NS;
+            partitions.forEach(reportIfCleaned);
+        }
+    }
+
+    /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset. */
+    private void reportIfCleaned(FollowedPartition partition) {
+        if (partition.cleanedOffset() != partition.reportedCleanedOffset) {
+            fetcher.refetch(partition);
+        }
     }
 
     private void onPartition(
             FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p, DirectBuffer buffer, int index) {
         ErrorCode code = ErrorCode.of(p.code());
         ReplicaSink sink = fetcher.sink();
+        partition.leaderTombstoneLimit = Math.max(0, p.tombstoneLimit());
         boolean ok;
         if (code == ErrorCode.NONE && p.payloadLength() == 0) {
             sink.onOffsetUpdate(partition, p.highWatermark(), p.logStartOffset());
@@ -468,12 +486,14 @@ final class LeaderConnection implements ConnectionHandler {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
         partition.requestedOffset = partition.log.logEndOffset();
+        partition.reportedCleanedOffset = partition.cleanedOffset();
         entry.topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(partition.id.partition())
                 .leaderEpoch(partition.leaderEpoch)
                 .fetchOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
+                .cleanedOffset(partition.reportedCleanedOffset)
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
     }

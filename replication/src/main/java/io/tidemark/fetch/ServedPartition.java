@@ -3,7 +3,11 @@ package io.tidemark.fetch;
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.ReplicaCompaction;
+import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The leader-side fetch and consume state of a partition. Owned by the progress stage. */
@@ -12,6 +16,7 @@ public final class ServedPartition {
     final Log log;
 
     private final Object owner;
+    private final ReplicaCompaction compaction = new ReplicaCompaction();
     final ArrayList<FetchEntry> entries = new ArrayList<>(2);
     final ArrayList<ParkedConsume> parked = new ArrayList<>(0);
 
@@ -53,5 +58,47 @@ public final class ServedPartition {
 
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    public ReplicaCompaction compaction() {
+        return compaction;
+    }
+
+    /** Raises the tombstone limit to the lowest cleaned offset of all replicas, and returns whether it rose. */
+    public boolean advanceTombstoneLimit(PartitionState state) {
+        if (!log.config().cleanupPolicy().compacts()) {
+            return false;
+        }
+        int self = state.leader().broker();
+        long followers = Math.min(cleanedByAll(state.assignment(), self), cleanedByAll(state.adding(), self));
+        boolean hasRisen = compaction.onCleanedEverywhere(Math.min(log.cleanedOffset(), followers));
+        if (hasRisen) {
+            log.limitTombstoneRemoval(compaction.tombstoneLimit());
+        }
+        return hasRisen;
+    }
+
+    private long cleanedByAll(List<Integer> brokers, int self) {
+        long lowest = Long.MAX_VALUE;
+        for (int i = 0; i < brokers.size(); i++) {
+            if (brokers.get(i) != self) {
+                lowest = Math.min(lowest, cleanedBy(brokers.get(i)));
+            }
+        }
+        return lowest;
+    }
+
+    /** Returns 0 unless the follower's newest session has a valid fetch of this epoch. Older ones may linger. */
+    private long cleanedBy(int broker) {
+        FetchEntry newest = null;
+        for (int i = 0; i < entries.size(); i++) {
+            FetchEntry entry = entries.get(i);
+            if (entry.session.broker == broker
+                    && entry.leaderEpoch == leaderEpoch
+                    && (newest == null || entry.session.incarnation >= newest.session.incarnation)) {
+                newest = entry;
+            }
+        }
+        return newest == null || newest.code != ErrorCode.NONE ? 0 : newest.cleanedOffset;
     }
 }

@@ -45,6 +45,7 @@ final class AppendStage {
     private final LeaseRule lease;
     private final LaneCounters counters;
     private final LaneFaults faults;
+    private final CompactionGuard compaction;
     private final FullLogs fullLogs;
     private final RecordBatch batch = new RecordBatch();
     private final AppendConditions conditions = new AppendConditions();
@@ -62,6 +63,7 @@ final class AppendStage {
         this.lease = lease;
         this.counters = counters;
         this.faults = faults;
+        this.compaction = new CompactionGuard(faults);
         this.fullLogs = fullLogs;
     }
 
@@ -69,6 +71,7 @@ final class AppendStage {
         switch (event.type) {
             case PRODUCE -> onProduce(event);
             case REPLICA_DATA -> onReplicaData(event);
+            case REPLICA_OFFSETS -> compaction.onReply(event);
             case REPLICA_DIVERGED -> onReplicaDiverged(event);
             case REPLICA_RESTART -> onReplicaRestart(event);
             case APPLY_STATE -> onApplyState(event);
@@ -256,6 +259,9 @@ final class AppendStage {
             event.fail(ErrorCode.NOT_REPLICA, null);
             return;
         }
+        if (!compaction.onReply(event)) {
+            return;
+        }
         long before = partition.log.logEndOffset();
         faults.touch(partition);
         try {
@@ -265,6 +271,7 @@ final class AppendStage {
             trackProducers(partition, buffer, event.index, event.length);
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
+            compaction.onRejectedBatch(event, partition, buffer);
         } catch (DiskFullException e) {
             fullLogs.add(partition, e);
             event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
@@ -358,6 +365,7 @@ final class AppendStage {
         faults.touch(partition);
         try {
             if (target < partition.log.logEndOffset()
+                    && compaction.allowsTruncation(event, partition, target)
                     && truncate(event, partition, target, partition.log::truncateTo)) {
                 rebuildProducers(partition);
             }
@@ -454,6 +462,7 @@ final class AppendStage {
         event.role = role;
         partition.appendState = state;
         partition.appendRole = role;
+        compaction.onState(partition, state);
         if (event.roleChanged && role == PartitionRole.LEADER) {
             if (state.leaderEpoch() < partition.log.latestEpoch()) {
                 throw new IllegalStateException(StoreRollback.message("partition=" + partition.log.partition()

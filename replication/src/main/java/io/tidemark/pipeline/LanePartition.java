@@ -31,6 +31,8 @@ final class LanePartition {
     Replica self = Replica.NONE;
 
     boolean failed;
+    /** Whether the log is intact, but was failed by {@link CompactionGuard}. */
+    boolean outdated;
 
     // Owned by the progress stage. The completion stage also reads the high watermark, which only grows within an
     // epoch, and LaneFaults reads the state and role.

@@ -73,7 +73,7 @@ public final class LaneView {
         Lane lane = agent.lane();
         if (lane != null) {
             lane.partitions().forEach(partition -> {
-                if (partition.failed) {
+                if (partition.failed && !partition.outdated) {
                     action.accept(partition.id, partition.log);
                 }
             });

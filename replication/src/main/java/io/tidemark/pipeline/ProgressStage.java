@@ -123,6 +123,9 @@ final class ProgressStage {
                 PartitionLeader leader = leading.get(i).leader;
                 if (leader != null) {
                     leader.tick(nowNs);
+                    if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {
+                        fetches.onOffsetUpdate(leading.get(i).served);
+                    }
                 }
             }
             nextTickNs = nowNs + tickNs;

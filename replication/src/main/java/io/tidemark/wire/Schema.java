@@ -22,12 +22,7 @@ public final class Schema {
         message(0, shape("HelloReply", 14).data("clusterId", "message").since(1).fields(4));
         message(0, shape("ProduceRequest", 37));
         message(0, shape("ProduceReply", 26).data("message"));
-        message(
-                0,
-                shape("FetchRequest", 32)
-                        .group(shape("partitions", 44).since(1).fields(1))
-                        .group(shape("forgotten", 20).since(1).fields(1)));
-        message(0, shape("FetchReply", 10).group(shape("partitions", 58)));
+        fetchMessages();
         message(0, shape("ConsumeRequest", 52));
         message(0, shape("ConsumeReply", 42).data("message"));
         message(0, shape("MetadataRequest", 8).group(shape("topics", 0).data("name")));
@@ -107,6 +102,17 @@ public final class Schema {
         if (version >= sinceVersion) {
             messages.add(layout.build());
         }
+    }
+
+    private void fetchMessages() {
+        message(
+                0,
+                shape("FetchRequest", 32)
+                        .group(shape("partitions", 44).since(1).fields(9))
+                        .group(shape("forgotten", 20).since(1).fields(1)));
+        message(
+                0,
+                shape("FetchReply", 10).group(shape("partitions", 58).since(1).fields(8)));
     }
 
     private Layout shape(String name, int blockLength) {

@@ -220,6 +220,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
                 .fetchOffset(follower.position)
                 .flushedOffset(0)
                 .diskFull((short) 0)
+                .cleanedOffset(0)
                 .lastFetchedEpoch(follower.position == 0 ? -1 : epoch);
         request.forgottenCount(0);
         fetches.onRequest(session, reader.fetchRequest(writer.buffer(), 0, writer.length()), follower.position);

@@ -166,6 +166,11 @@ final class AdminModel {
         touched.clear();
     }
 
+    SeenRecord stateOf(String name, int partition) {
+        return Objects.requireNonNull(
+                records.getOrDefault(idOf(name).toString(), Map.of()).get(partition));
+    }
+
     List<String> names() {
         return List.copyOf(topics.keySet());
     }

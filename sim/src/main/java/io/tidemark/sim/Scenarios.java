@@ -14,6 +14,7 @@ final class Scenarios {
             CaseScenarios.class,
             ClientScenarios.class,
             ConditionalScenarios.class,
+            CompactionScenarios.class,
             ControlScenarios.class,
             CorruptionScenarios.class,
             DiskScenarios.class,

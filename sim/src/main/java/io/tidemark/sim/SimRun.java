@@ -133,6 +133,10 @@ final class SimRun {
 
     private void play(SimCluster cluster, Nemesis nemesis) {
         start(cluster);
+        CompactionWorkload compaction = seed % 10 == 9 ? new CompactionWorkload(cluster) : null;
+        if (compaction != null) {
+            compaction.work(new SplittableRandom(seed ^ 0x5eed0c01L));
+        }
         nemesis.plan(faults);
         cluster.clients().forEach(SimClient::work);
         if (seed % 10 == 9) {
@@ -149,6 +153,9 @@ final class SimRun {
         awaitConvergence(cluster);
         changesByCrash = cluster.oracle().leaderChanges() - changes;
         check(cluster);
+        if (compaction != null) {
+            compaction.check();
+        }
     }
 
     void finish(SimCluster cluster, Nemesis nemesis) {

@@ -71,6 +71,7 @@ final class Sometimes {
         "power failure lost records",
         "record rejected below min ISR",
         "unclean election",
+        "records removed by compaction",
         "records with skewed timestamps",
         "connection to a live broker refused",
         "replicas moved",

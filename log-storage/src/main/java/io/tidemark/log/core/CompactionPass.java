@@ -60,7 +60,7 @@ public final class CompactionPass {
         this.filter = filter;
         this.tombstonesBelow = tombstonesBelow;
         truncations = state.truncations();
-        rewriter = new BatchRewriter(reader, state.config().batchBytesMax());
+        rewriter = new BatchRewriter(reader, state.batchBytesMax());
     }
 
     /** Does a bounded amount of work, and returns false when the pass has ended. Call {@link #release} afterwards. */

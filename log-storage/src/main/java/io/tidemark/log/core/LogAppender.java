@@ -92,7 +92,7 @@ public final class LogAppender {
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
         state.requireWritable();
-        BatchDefect defect = checked(batch, index, length, state.config().batchBytesMax());
+        BatchDefect defect = checked(batch, index, length, state.batchBytesMax());
         if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
             defect = BatchDefect.BAD_LENGTH;
         }
@@ -198,7 +198,7 @@ public final class LogAppender {
     private InvalidBatchException rejected(BatchDefect defect, DirectBuffer batch, int index, int length) {
         final String message = defect.textAt(batch, index, length) + ": log=" + state.partition() + ", logEndOffset="
                 + end() + ", index=" + index + ", length=" + length + ", batchBytesMax="
-                + state.config().batchBytesMax()
+                + state.batchBytesMax()
                 + "; nothing of the batch was stored, "
                 + (defect == BatchDefect.TOO_LARGE ? "split it or raise the limit" : "build it again");
         return defect.isCorruption() ? new CorruptBatchException(message) : new InvalidBatchException(message);
@@ -311,7 +311,7 @@ public final class LogAppender {
         return writer.mustRoll(length, lastOffset) ? roll(writer, length, nextBase) : writer;
     }
 
-    /** A replicated batch above the segment size gets a segment of its own. */
+    /** A batch above the segment size gets a segment of its own. */
     private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
         return new SegmentWriter(
                 segment,

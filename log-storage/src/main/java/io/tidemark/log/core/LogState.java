@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogState {
     private final TopicPartition partition;
     private volatile LogConfig config;
+    private final int batchBytesMax;
     private final SegmentDirectory logDir;
     private final EpochHistory history;
     private final DirectorySync directorySync;
@@ -95,6 +96,7 @@ public final class LogState {
             LongSupplier retentionLimit) {
         this.partition = partition;
         this.config = config;
+        batchBytesMax = config.batchBytesMax();
         this.retentionRules = Internals.get().retentionRules(config);
         this.logDir = logDir;
         this.host = host;
@@ -415,6 +417,11 @@ public final class LogState {
         synchronized (viewLock) {
             view = view.compacted(count, cleaned);
         }
+    }
+
+    /** Returns the limit that the log was opened with, so that smaller segments do not reject batches. */
+    int batchBytesMax() {
+        return batchBytesMax;
     }
 
     void reconfigure(LogConfig next) {

@@ -34,11 +34,10 @@ public final class RecordAppender {
         if (!builder.hasRoomFor(keyLength, valueLength)) {
             final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
             // Checked before allocating, because the builder is kept.
-            if (needed > Integer.MAX_VALUE
-                    || (long) keyLength + valueLength > state.config().batchBytesMax()) {
+            if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > state.batchBytesMax()) {
                 throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
                         + keyLength + ", valueLength=" + valueLength + ", batchBytesMax="
-                        + state.config().batchBytesMax() + "; nothing was stored, split it or raise the limit");
+                        + state.batchBytesMax() + "; nothing was stored, split it or raise the limit");
             }
             builder = new BatchBuilder((int) needed);
         }

@@ -149,6 +149,7 @@ public final class BrokerAgents {
                                     .bytesMax(config.dataBytesMax())
                                     .reserveBytes(config.reserveBytes())
                                     .scrubInterval(config.scrubInterval())
+                                    .cleanerMemoryBytes(config.cleanerMemoryBytes())
                                     .build());
         } catch (StorageException failed) {
             throw new BrokerStartException(

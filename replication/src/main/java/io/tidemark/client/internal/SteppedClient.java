@@ -59,6 +59,10 @@ public final class SteppedClient {
                 .minIsr(minIsr)
                 .durability(fsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
                 .build();
+        return createTopic(topic);
+    }
+
+    public CompletableFuture<Boolean> createTopic(NewTopic topic) {
         return ask(AdminRequests.createTopic(topic, timeoutMs()), ErrorCode.TOPIC_EXISTS)
                 .thenApply(complete -> true);
     }

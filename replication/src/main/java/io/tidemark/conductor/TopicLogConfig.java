@@ -1,0 +1,35 @@
+package io.tidemark.conductor;
+
+import io.tidemark.controller.TopicConfig;
+import io.tidemark.log.CleanupPolicy;
+import io.tidemark.log.LogConfig;
+import java.time.Duration;
+
+/** Applies a topic's overrides to the broker's log settings. */
+final class TopicLogConfig {
+    private TopicLogConfig() {}
+
+    static LogConfig of(LogConfig defaults, TopicConfig topic) {
+        LogConfig.Builder log = defaults.toBuilder();
+        if (topic.isCompacted()) {
+            log.cleanupPolicy(topic.hasRetention() ? CleanupPolicy.COMPACT_AND_DELETE : CleanupPolicy.COMPACT);
+        }
+        topic.retentionMs().ifPresent(ms -> log.retentionAge(duration(ms)));
+        topic.retentionBytes()
+                .ifPresent(bytes -> log.retentionBytes(bytes == TopicConfig.NO_LIMIT ? LogConfig.UNLIMITED : bytes));
+        topic.minCleanableDirtyRatio().ifPresent(log::dirtyRatioMin);
+        topic.number(TopicConfig.DELETE_RETENTION_MS).ifPresent(ms -> log.tombstoneRetention(duration(ms)));
+        topic.number(TopicConfig.MIN_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMin(duration(ms)));
+        topic.number(TopicConfig.MAX_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMax(duration(ms)));
+        topic.number(TopicConfig.SEGMENT_MS).ifPresent(ms -> log.segmentAge(duration(ms)));
+        int segmentBytes = (int) topic.number(TopicConfig.SEGMENT_BYTES).orElse(defaults.segmentBytes());
+        // The lower batch limit only makes the configuration valid: an open log keeps the limit it was opened with.
+        return log.segmentBytes(segmentBytes)
+                .batchBytesMax(Math.min(segmentBytes, defaults.batchBytesMax()))
+                .build();
+    }
+
+    private static Duration duration(long ms) {
+        return ms == TopicConfig.NO_LIMIT ? LogConfig.FOREVER : Duration.ofMillis(ms);
+    }
+}
