@@ -396,7 +396,7 @@ public final class Log implements AutoCloseable {
      * Removes every batch that contains an offset at or above the given one. Existing leases remain valid. Owner thread
      * only; blocks for several fsyncs.
      *
-     * @param offset the new end offset. Inside a batch it is rounded down to the start of that batch, but not below the
+     * @param offset the new end offset. It is rounded down to the end of the last batch that remains, but not below the
      *     log start. If it is below the log start, the log is emptied and restarts there.
      * @return the new end offset; unchanged if it was not above {@code offset}
      * @throws DiskFullException if there is no space to record the truncation; nothing was removed

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CompactionTest {
     private final FaultyFileSystem disk = new FaultyFileSystem(CompactedLog.memory(), 1);
@@ -289,6 +290,24 @@ class CompactionTest {
         disk.writeDurableImage(DATA, Path.of("/image"));
         disk.reboot("another-boot");
         assertEquals(41, table.open(disk, Path.of("/image")).logEndOffset());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4})
+    void shouldKeepRecordsAppendedAfterTruncatingIntoGap(int offset) throws IOException {
+        open();
+        for (final String record : List.of("a=1", "b=1", "c=1", "c=2", "c=3")) {
+            table.append(record);
+        }
+        table.log.compact();
+        assertEquals(2, table.log.truncateTo(offset));
+        table.appended.subList(2, 5).clear();
+        table.append("d=1");
+        table.log.flush();
+        disk.writeDurableImage(DATA, Path.of("/image"));
+        disk.reboot("another-boot");
+        table.open(disk, Path.of("/image"));
+        assertEquals(List.of("a=1", "b=1", "d=1"), table.records());
     }
 
     @Test

@@ -12,11 +12,13 @@ import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.recovery.SmallFile;
 import io.tidemark.log.recovery.TruncationMarker;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentFileName;
 import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,10 +53,10 @@ public final class LogTruncation {
                 final int number = view.floor(offset);
                 final Segment segment = view.segment(number);
                 final int size = segment.size();
-                final long[] newEnd = {offset};
+                final long[] newEnd = {segment.baseOffset()};
                 final int position = size == 0 ? 0 : positionOf(segment, offset, newEnd);
                 if (newEnd[0] < view.startOffset()) {
-                    // The log starts inside the removed batch, and deleted offsets must not reappear.
+                    // The log starts after the last batch kept, and deleted offsets must not reappear.
                     return restartAt(view.startOffset());
                 }
                 // Remove a segment that keeps no bytes, because the new segment needs its name.
@@ -70,6 +72,7 @@ public final class LogTruncation {
         }
     }
 
+    /** The new end is that of the last batch kept, because a gap between segments would indicate a lost file. */
     private static int positionOf(Segment segment, long offset, long[] newEnd) throws IOException {
         final MappedFile mapping = segment.acquire();
         if (mapping == null) {
@@ -77,9 +80,14 @@ public final class LogTruncation {
         }
         try {
             final int size = segment.size();
-            final int position = segment.positionOf(mapping.buffer(), offset, size);
-            if (position < size) {
-                newEnd[0] = Math.min(offset, BatchDescriptor.baseOffset(mapping.buffer(), position));
+            final DirectBuffer buffer = mapping.buffer();
+            final int position = segment.positionOf(buffer, offset, size);
+            final long entry = segment.entryAtPosition(buffer, Math.max(0, position - 1), size);
+            int at = entry == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(entry);
+            while (at < position) {
+                final int bytes = segment.batchSizeAt(buffer, at, size);
+                newEnd[0] = BatchDescriptor.lastOffset(buffer, at) + 1;
+                at += bytes;
             }
             return position;
         } finally {
