@@ -102,10 +102,26 @@ public final class LogAppender {
         if (defect == BatchDefect.NONE) {
             defect = checkRecords(batch, index, length);
         }
-        final long baseOffset = end();
         if (defect != BatchDefect.NONE) {
             throw rejected(defect, batch, index, length);
         }
+        return appendValid(batch, index, length, leaderEpoch);
+    }
+
+    /** Appends a batch that a builder has just encoded and checksummed, so only this log's limits need checking. */
+    long appendBuilt(DirectBuffer batch, int length) {
+        final int leaderEpoch = Math.max(0, state.epochs().latest());
+        if (length > state.batchBytesMax()
+                || BatchDescriptor.codec(batch, 0) != 0
+                || state.config().cleanupPolicy().compacts()) {
+            return append(batch, 0, length, leaderEpoch);
+        }
+        state.requireWritable();
+        return appendValid(batch, 0, length, leaderEpoch);
+    }
+
+    private long appendValid(DirectBuffer batch, int index, int length, int leaderEpoch) {
+        final long baseOffset = end();
         final long count = BatchDescriptor.recordCount(batch, index);
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
             throw rejected(BatchDefect.BAD_OFFSET, batch, index, length);
@@ -221,7 +237,6 @@ public final class LogAppender {
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
-            writer.reserve(length);
             final AppendTimeStamp time = isStamped
                     ? stamp.of(
                             batch, index, length, state.storeClock().wallClock().time(), checksum)
@@ -230,7 +245,7 @@ public final class LogAppender {
                 throw state.fail("write to mapped memory failed verification", null);
             }
             writer.publish(lastOffset, length);
-            if (!writer.gathers(length)) {
+            if (!writer.gathers()) {
                 state.view().publishEnd(lastOffset + 1);
                 state.signal().published();
                 return;

@@ -47,7 +47,6 @@ public final class RecordAppender {
 
     public long append(BatchBuilder batch) {
         final int length = batch.build(-1, (short) -1, -1);
-        return appender.append(
-                batch.buffer(), 0, length, Math.max(0, state.epochs().latest()));
+        return appender.appendBuilt(batch.buffer(), length);
     }
 }

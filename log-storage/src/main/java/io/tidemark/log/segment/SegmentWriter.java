@@ -11,17 +11,16 @@ import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes batches to the active segment, through its mapping or, buffered, through its channel. It never writes beyond
- * {@link #allocatedBytes()}, so a full disk causes an exception in preallocation and never a SIGBUS.
+ * Writes batches to the active segment: small ones through its mapping, others through its channel. The mapping is
+ * written only where zeros have allocated the blocks, so a full disk causes an exception and never a SIGBUS.
  *
  * <p>Only the owner thread writes. The maintenance thread preallocates, as does the owner when it runs out of space.
- * The monitor serializes preallocation and is not taken by a write that has room.
+ * The monitor serializes writes beyond the allocated part, and is not taken by a write that has room.
  */
 public final class SegmentWriter {
     /**
@@ -43,15 +42,15 @@ public final class SegmentWriter {
             boolean isGathering) {}
 
     private static final int PAGE = 4096;
-    private static final int SCRATCH_MIN = 16 * 1024;
+    private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
     /**
      * Minimum length written through the channel. On Linux 6.18 with ext4, the first store to a mapped page costs 6.1
      * µs of CPU and writing the page costs 0.9 µs.
      */
     private static final int WRITTEN_MIN = PAGE;
-    /** Longer batches use the mapping, to bound the copy buffer. */
-    private static final int WRITTEN_MAX = 64 * 1024;
-    /** Hysteresis, so that a few small batches among large ones do not trigger page pre-touching. */
+    /** Minimum length written without a copy or preallocation. Shorter writes into a hole cost more than both. */
+    private static final int LARGE_MIN = 32 * 1024;
+    /** Hysteresis, so that a few batches of another size do not change how pages are prepared. */
     private static final int BALANCE_MAX = 256 * 1024;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 * 1024).asReadOnlyBuffer();
@@ -61,6 +60,7 @@ public final class SegmentWriter {
 
     private final Segment segment;
     private final FileHandle file;
+    private final ChannelWriter channel;
     private final MappedFile mapping;
     private final UnsafeBuffer buffer;
     private final int capacity;
@@ -74,9 +74,14 @@ public final class SegmentWriter {
     /** Whether most bytes were stored into the mapping lately, as the next ones will be. */
     private volatile boolean isStoring;
 
+    /** Like {@link #balance}, for bytes that need preallocation against those of large batches. */
+    private int fillBalance;
+
+    private volatile boolean isFilling = true;
+    /** Bytes of a rejected batch may remain between {@link #allocated} and this position. The appender's. */
+    private int staleEnd;
+
     private boolean stopped;
-    private @Nullable ByteBuffer scratch;
-    private @Nullable UnsafeBuffer scratchBuffer;
     private int gathered;
 
     /**
@@ -104,6 +109,7 @@ public final class SegmentWriter {
         final int indexed = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
         index = new IndexBuilder(
                 existing, segment.times(), segment.baseOffset(), settings.indexIntervalBytes(), size - indexed);
+        channel = new ChannelWriter(file);
         mapping = file.map(capacity, true);
         buffer = mapping.buffer();
         allocated = size;
@@ -117,10 +123,6 @@ public final class SegmentWriter {
 
     public boolean isEmptyAndSmallerThan(int sizeInBytes) {
         return sizeInBytes > capacity && segment.size() + gathered == 0;
-    }
-
-    public int allocatedBytes() {
-        return allocated;
     }
 
     /** How often an append had to preallocate because the maintenance was behind. */
@@ -138,8 +140,10 @@ public final class SegmentWriter {
     /** Makes sure that blocks exist for so many bytes after the size. */
     public void reserve(int sizeInBytes) throws IOException {
         final int end = segment.size() + gathered + sizeInBytes;
-        if (end > allocated) {
-            allocate(end);
+        // Zeros must follow the batch, or recovery could take bytes of a rejected batch for the next one.
+        final int needed = end < staleEnd ? end + Math.min(HEADER, staleEnd - end) : end;
+        if (needed > allocated) {
+            allocate(needed);
         }
     }
 
@@ -166,7 +170,11 @@ public final class SegmentWriter {
     public synchronized int preallocateAhead() throws IOException {
         final int from = allocated;
         final int used = segment.size();
-        if (stopped || used == 0 || from >= capacity || from - used >= Math.min(settings.extentMax(), from / 2)) {
+        if (stopped
+                || !isFilling
+                || used == 0
+                || from >= capacity
+                || from - used >= Math.min(settings.extentMax(), from / 2)) {
             return 0;
         }
         final long extent = Math.max(settings.extentMin(), Math.min(settings.extentMax(), from));
@@ -198,12 +206,9 @@ public final class SegmentWriter {
         allocated = to;
     }
 
-    /**
-     * Whether a batch is buffered, to be written by {@link #writeGathered}, and not stored into the mapping: every
-     * batch of a log that buffers, and those of others that are cheaper to write.
-     */
-    public boolean gathers(int length) {
-        return !isCopyOnWrite && (settings.isGathering() || (length >= WRITTEN_MIN && length <= WRITTEN_MAX));
+    /** Whether batches are buffered until {@link #writeGathered}. */
+    public boolean gathers() {
+        return !isCopyOnWrite && settings.isGathering();
     }
 
     /**
@@ -215,21 +220,50 @@ public final class SegmentWriter {
     public boolean store(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
-        if (isCopyOnWrite) {
-            gather(batch, from, Math.min(length, WRITTEN_MAX), baseOffset, leaderEpoch, stamp);
-            writeThrough(batch, from, length);
-            return true;
+        final boolean isLarge = length >= LARGE_MIN && !gathers();
+        if (!isLarge || segment.size() < staleEnd) {
+            reserve(length);
         }
-        final boolean isGathered = gathers(length);
-        final int sum = balance + (isGathered ? -length : length);
-        balance = Math.max(-BALANCE_MAX, Math.min(BALANCE_MAX, sum));
-        if (isStoring != balance >= 0) {
+        final boolean isMapped = isMapped(length);
+        balance = weighed(balance, isMapped, length);
+        fillBalance = weighed(fillBalance, !isLarge, length);
+        if (isStoring != balance >= 0 || isFilling != fillBalance >= 0) {
             isStoring = balance >= 0;
+            isFilling = fillBalance >= 0;
         }
-        if (isGathered) {
-            gather(batch, from, length, baseOffset, leaderEpoch, stamp);
+        if (isMapped) {
+            return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
+        }
+        final int staged = isLarge ? HEADER : length;
+        channel.stage(gathered, batch, from, staged);
+        channel.completeHeader(gathered, baseOffset, leaderEpoch, stamp);
+        if (gathers()) {
             return true;
         }
+        if (segment.size() + length <= allocated) {
+            write(batch, from, length, staged);
+        } else {
+            writeAllocating(batch, from, length, staged);
+        }
+        return true;
+    }
+
+    /** On a copy-on-write file system any write can run out of space, so none uses the mapping. */
+    private boolean isMapped(int length) {
+        return length < WRITTEN_MIN && !isCopyOnWrite && !settings.isGathering();
+    }
+
+    private static int weighed(int sum, boolean adds, int length) {
+        return (int) (adds ? Math.min(BALANCE_MAX, (long) sum + length) : Math.max(-BALANCE_MAX, (long) sum - length));
+    }
+
+    private boolean storeMapped(
+            DirectBuffer batch,
+            int from,
+            int length,
+            long baseOffset,
+            int leaderEpoch,
+            @Nullable AppendTimeStamp stamp) {
         final int at = segment.size();
         final UnsafeBuffer target = buffer;
         final int skipped = BatchDescriptor.MAGIC;
@@ -250,62 +284,29 @@ public final class SegmentWriter {
                 && target.getLong(at + tail) == batch.getLong(from + tail);
     }
 
-    /**
-     * Writes a batch whose first chunk is in the scratch buffer. On a copy-on-write file system any write can run out
-     * of space, so it must use the channel and complete before the batch is indexed.
-     */
-    private void writeThrough(DirectBuffer batch, int from, int length) throws IOException {
-        final ByteBuffer chunk = Objects.requireNonNull(scratch);
+    private synchronized void writeAllocating(DirectBuffer batch, int from, int length, int staged) throws IOException {
+        final int end = Math.max(allocated, segment.size() + length);
+        settings.reserve().take(end - (long) allocated);
+        write(batch, from, length, staged);
+        allocated = end;
+    }
+
+    /** Writes the staged start of a batch last, so that readers of the file ignore a partly written remainder. */
+    private void write(DirectBuffer batch, int from, int length, int staged) throws IOException {
         final int at = segment.size();
         try {
-            int done = 0;
-            while (done < length) {
-                final int bytes = Math.min(length - done, WRITTEN_MAX);
-                if (done > 0) {
-                    scratchFor(bytes).putBytes(0, batch, from + done, bytes);
-                }
-                file.write(chunk.clear().limit(bytes), (long) at + done);
-                done += bytes;
+            if (staged < length) {
+                channel.write(batch, from + staged, length - staged, at + staged);
             }
+            channel.writeStaged(staged, at);
         } catch (final NoSpaceException e) {
+            staleEnd = Math.max(staleEnd, at + length);
             synchronized (this) {
                 // Preallocating again overwrites the partial batch with zeros.
                 allocated = at;
             }
             throw e;
         }
-    }
-
-    private void gather(
-            DirectBuffer batch,
-            int from,
-            int length,
-            long baseOffset,
-            int leaderEpoch,
-            @Nullable AppendTimeStamp stamp) {
-        final UnsafeBuffer target = scratchFor(length);
-        target.putBytes(gathered, batch, from, length);
-        if (stamp != null) {
-            stamp.store(target, gathered);
-        }
-        target.putLong(gathered + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
-        target.putInt(gathered + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
-    }
-
-    private UnsafeBuffer scratchFor(int length) {
-        final ByteBuffer before = scratch;
-        UnsafeBuffer target = scratchBuffer;
-        if (before == null || target == null || before.capacity() - gathered < length) {
-            final int needed = Math.max(SCRATCH_MIN, Integer.highestOneBit(gathered + length - 1) << 1);
-            final ByteBuffer larger = ByteBuffer.allocateDirect(needed);
-            target = new UnsafeBuffer(larger);
-            if (before != null) {
-                larger.put(before.clear().limit(gathered)).clear();
-            }
-            scratch = larger;
-            scratchBuffer = target;
-        }
-        return target;
     }
 
     /**
@@ -318,10 +319,9 @@ public final class SegmentWriter {
     }
 
     public void writeGathered() throws IOException {
-        final ByteBuffer source = scratch;
-        if (gathered > 0 && source != null) {
+        if (gathered > 0) {
             final int at = segment.size();
-            file.write(source.clear().limit(gathered), at);
+            channel.writeStaged(gathered, at);
             segment.publish(at + gathered);
             gathered = 0;
         }
@@ -330,12 +330,12 @@ public final class SegmentWriter {
     /** Indexes the stored batch and shows it to readers of this segment, unless it was only buffered. */
     public void publish(long lastOffset, int length) {
         final int at = segment.size();
-        if (gathers(length)) {
-            final UnsafeBuffer source = scratchFor(length);
-            index.add(lastOffset, at + gathered, length, BatchDescriptor.maxTimestamp(source, gathered));
+        final long maxTimestamp =
+                isMapped(length) ? BatchDescriptor.maxTimestamp(buffer, at) : channel.maxTimestamp(gathered);
+        index.add(lastOffset, at + gathered, length, maxTimestamp);
+        if (gathers()) {
             gathered += length;
         } else {
-            index.add(lastOffset, at, length, BatchDescriptor.maxTimestamp(buffer, at));
             segment.publish(at + length);
         }
     }

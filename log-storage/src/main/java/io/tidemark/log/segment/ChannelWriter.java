@@ -1,0 +1,75 @@
+package io.tidemark.log.segment;
+
+import static java.nio.ByteOrder.BIG_ENDIAN;
+
+import io.tidemark.log.format.AppendTimeStamp;
+import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.FileHandle;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.agrona.BitUtil;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Writes batches with system calls. Headers are completed in a copy, so the source is unchanged. Not thread-safe. */
+final class ChannelWriter {
+    /** Bounds the direct buffer that the JDK keeps per thread for writes from the heap. */
+    private static final int HEAP_WRITE_MAX = 256 * 1024;
+
+    private final FileHandle file;
+    private ByteBuffer staged = ByteBuffer.allocate(0);
+    private final UnsafeBuffer stagedBuffer = new UnsafeBuffer(staged);
+    /** The array or buffer that {@link #view} shows. */
+    private @Nullable Object viewed;
+
+    private ByteBuffer view = staged;
+
+    ChannelWriter(FileHandle file) {
+        this.file = file;
+    }
+
+    /** Copies a batch, or just its header, to the staging buffer. Keeps the bytes before {@code at}. */
+    void stage(int at, DirectBuffer batch, int from, int length) {
+        if (staged.capacity() - at < length) {
+            final ByteBuffer larger = ByteBuffer.allocateDirect(BitUtil.findNextPositivePowerOfTwo(at + length));
+            staged = larger.put(staged.clear().limit(at));
+            stagedBuffer.wrap(staged);
+        }
+        stagedBuffer.putBytes(at, batch, from, length);
+    }
+
+    void completeHeader(int at, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp) {
+        if (stamp != null) {
+            stamp.store(stagedBuffer, at);
+        }
+        stagedBuffer.putLong(at + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
+        stagedBuffer.putInt(at + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
+    }
+
+    long maxTimestamp(int at) {
+        return BatchDescriptor.maxTimestamp(stagedBuffer, at);
+    }
+
+    void writeStaged(int length, int position) throws IOException {
+        file.write(staged.clear().limit(length), position);
+    }
+
+    /** Writes straight from a buffer that wraps an array or a byte buffer. */
+    @SuppressWarnings("ReferenceEquality")
+    void write(DirectBuffer source, int from, int length, int position) throws IOException {
+        final byte[] array = source.byteArray();
+        final Object memory = array != null ? array : source.byteBuffer();
+        if (memory != viewed) {
+            view = array != null ? ByteBuffer.wrap(array) : source.byteBuffer().duplicate();
+            viewed = memory;
+        }
+        final int start = from + source.wrapAdjustment();
+        int done = 0;
+        while (done < length) {
+            final int bytes = array == null ? length : Math.min(length - done, HEAP_WRITE_MAX);
+            file.write(view.limit(start + done + bytes).position(start + done), (long) position + done);
+            done += bytes;
+        }
+    }
+}
