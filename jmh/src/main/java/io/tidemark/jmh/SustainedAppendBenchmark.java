@@ -1,6 +1,5 @@
 package io.tidemark.jmh;
 
-import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,10 +21,9 @@ import org.openjdk.jmh.annotations.Warmup;
 /**
  * Measures the time for one writer to append 128 MiB to a new log, without fsync.
  *
- * <p>Unlike {@link AppendBenchmark}, this includes maintenance and excludes only closing. Tidemark writes each byte
- * twice: zeros to reserve disk space, then the batch. The maintenance thread writes the zeros unless the writer
- * overtakes it. The expected rate is about 2 GB/s; with single records the per-append cost dominates. Chronicle appends
- * single records to a sparse file, without checksums.
+ * <p>Unlike {@link AppendBenchmark}, this includes opening and maintenance, and excludes only closing. Tidemark
+ * encodes and checksums every record. Kafka validates a batch that was built once. Chronicle appends single records to
+ * a sparse file, without checksums.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -42,6 +40,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     public int batchRecords;
 
     private BenchmarkDirectory directory;
+    private RecordSource source;
     private AutoCloseable opened = () -> {};
 
     public SustainedAppendBenchmark() {}
@@ -49,6 +48,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     @Setup(Level.Iteration)
     public void prepare() throws IOException {
         directory = new BenchmarkDirectory();
+        source = new RecordSource(batchRecords, valueBytes);
     }
 
     @TearDown(Level.Iteration)
@@ -62,10 +62,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
     public long tidemark() {
         Log log = Log.open(directory.path());
         opened = log;
-        BatchBuilder batch = FilledLogs.batch(batchRecords, valueBytes);
-        while (log.logEndOffset() < FilledLogs.records(batchRecords, valueBytes)) {
-            log.append(batch.buffer(), 0, batch.length(), 0);
-        }
+        source.fill(log);
         return log.logEndOffset();
     }
 
