@@ -1,12 +1,14 @@
 package io.tidemark.client;
 
+import io.tidemark.log.TopicPartition;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Manages topics, reassignments and leader elections, and describes the cluster.
+ * Manages topics, consumer groups, reassignments and leader elections, and describes the cluster.
  *
  * <p>Thread-safe. Each call blocks for at most the request timeout. After a failure, {@link
  * TidemarkException#outcomeUnknown()} indicates whether the change may have been made.
@@ -218,5 +220,55 @@ public interface Admin {
      */
     default long deleteRecords(String topic, int partition, long beforeOffset) {
         throw new UnsupportedOperationException("deleteRecords");
+    }
+
+    /** Returns the ids of all consumer groups, sorted. */
+    default List<String> listConsumerGroups() {
+        throw new UnsupportedOperationException("listConsumerGroups");
+    }
+
+    /**
+     * Returns a group's state, members and committed offsets.
+     *
+     * @throws TidemarkException with the reason {@code GROUP_ID_NOT_FOUND} if the group does not exist
+     */
+    default ConsumerGroupDescription describeConsumerGroup(String groupId) {
+        throw new UnsupportedOperationException("describeConsumerGroup");
+    }
+
+    /** Returns a group's committed offsets for existing topics. An unknown group has none. */
+    default Map<TopicPartition, OffsetAndMetadata> listConsumerGroupOffsets(String groupId) {
+        throw new UnsupportedOperationException("listConsumerGroupOffsets");
+    }
+
+    /**
+     * Sets committed offsets, and creates the group if necessary. The offsets are not checked against the logs.
+     *
+     * @throws UnknownTopicException if a partition does not exist
+     * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members
+     */
+    default void alterConsumerGroupOffsets(String groupId, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        throw new UnsupportedOperationException("alterConsumerGroupOffsets");
+    }
+
+    /**
+     * Deletes a group's committed offsets for some partitions.
+     *
+     * @throws UnknownTopicException if a partition does not exist
+     * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members, or {@code
+     *     GROUP_ID_NOT_FOUND}
+     */
+    default void deleteConsumerGroupOffsets(String groupId, Collection<TopicPartition> partitions) {
+        throw new UnsupportedOperationException("deleteConsumerGroupOffsets");
+    }
+
+    /**
+     * Deletes a group and its committed offsets.
+     *
+     * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members, or {@code
+     *     GROUP_ID_NOT_FOUND}
+     */
+    default void deleteConsumerGroup(String groupId) {
+        throw new UnsupportedOperationException("deleteConsumerGroup");
     }
 }

@@ -10,6 +10,7 @@ import io.tidemark.tools.console.ProduceCommand;
 import io.tidemark.tools.demo.DemoCommand;
 import io.tidemark.tools.demo.DrillCommand;
 import io.tidemark.tools.demo.ZooKeeperCommand;
+import io.tidemark.tools.group.GroupCommand;
 import io.tidemark.tools.log.LogCommand;
 import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
@@ -70,6 +71,7 @@ public final class Tidemark implements Runnable {
         CommandLine line = new CommandLine(root)
                 .addSubcommand(new BrokerCommand(terminal))
                 .addSubcommand(TopicCommand.create(terminal))
+                .addSubcommand(GroupCommand.create(terminal))
                 .addSubcommand(ClusterCommand.create(terminal))
                 .addSubcommand(new ProduceCommand(terminal))
                 .addSubcommand(new ConsumeCommand(terminal))

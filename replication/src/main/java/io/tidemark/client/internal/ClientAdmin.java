@@ -2,18 +2,22 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -309,5 +313,39 @@ final class ClientAdmin implements Admin {
     @Override
     public Map<String, Long> brokerCounters(int brokerId) {
         return context.agent().ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()));
+    }
+
+    @Override
+    public List<String> listConsumerGroups() {
+        return groups().list();
+    }
+
+    @Override
+    public ConsumerGroupDescription describeConsumerGroup(String groupId) {
+        return groups().describe(groupId);
+    }
+
+    @Override
+    public Map<TopicPartition, OffsetAndMetadata> listConsumerGroupOffsets(String groupId) {
+        return groups().offsets(groupId);
+    }
+
+    @Override
+    public void alterConsumerGroupOffsets(String groupId, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        groups().alterOffsets(groupId, offsets);
+    }
+
+    @Override
+    public void deleteConsumerGroupOffsets(String groupId, Collection<TopicPartition> partitions) {
+        groups().deleteOffsets(groupId, partitions);
+    }
+
+    @Override
+    public void deleteConsumerGroup(String groupId) {
+        groups().delete(groupId);
+    }
+
+    private GroupAdmin groups() {
+        return new GroupAdmin(context, deadlineNs());
     }
 }

@@ -207,7 +207,7 @@ final class ConsumerGroup {
                 () -> new GroupRequest.Commit(requests.group(), sender, withTopicIds(offsets)), reply -> offsets);
     }
 
-    private static void checkSizes(Map<TopicPartition, OffsetAndMetadata> offsets) {
+    static void checkSizes(Map<TopicPartition, OffsetAndMetadata> offsets) {
         if (offsets.size() > GroupCodec.ELEMENTS_MAX) {
             throw new IllegalArgumentException(
                     "too many offsets in one commit: count=" + offsets.size() + ", max=" + GroupCodec.ELEMENTS_MAX);

@@ -3,14 +3,16 @@ package io.tidemark.tools.console;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.OffsetReset;
 import io.tidemark.tools.cli.ClusterOptions;
-import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -31,6 +33,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final String BEGINNING = "beginning";
     private static final String END = "end";
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
+
+    /** Bounds the records that are printed again after a kill. */
+    private static final int RECORDS_PER_COMMIT = 1000;
 
     private final Terminal terminal;
 
@@ -45,6 +51,13 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Option(names = "--partition", paramLabel = "N", description = "The partition to read (default: all).")
     private @Nullable Integer partition;
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description = "Read in this consumer group and commit what was printed. Committed offsets take precedence"
+                    + " over --from beginning and --from end.")
+    private @Nullable String group;
 
     @Option(
             names = "--from",
@@ -85,17 +98,45 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         checkFrom();
-        try (Client client = cluster.connect();
-                Consumer consumer = client.consumer()) {
-            if (partition == null) {
+        ConsumerConfig config = config();
+        try (Shutdown shutdown = Shutdown.graceful(SHUTDOWN_GRACE);
+                Client client = cluster.connect();
+                Consumer consumer = client.consumer(config);
+                ConsumeProgress progress = new ConsumeProgress(consumer, terminal, group)) {
+            if (partition != null) {
+                consumer.assign(topic, partition);
+            } else if (group == null) {
                 consumer.assign(topic);
             } else {
-                consumer.assign(topic, partition);
+                // A subscription would wait for a misspelled topic to be created.
+                progress.subscribe(client.admin().describeTopic(topic).name());
             }
-            seek(consumer);
-            printRecords(consumer);
+            if (group == null || !(from.equals(BEGINNING) || from.equals(END))) {
+                seek(consumer);
+            }
+            if (group != null) {
+                shutdown.hold();
+            }
+            printRecords(consumer, progress, shutdown);
+            progress.commit();
         }
         return 0;
+    }
+
+    private ConsumerConfig config() {
+        if (group == null) {
+            return ConsumerConfig.builder().build();
+        }
+        OffsetReset reset = switch (from) {
+            case BEGINNING -> OffsetReset.EARLIEST;
+            case END -> OffsetReset.LATEST;
+            default -> OffsetReset.DEFAULT;
+        };
+        return ConsumerConfig.builder()
+                .groupId(group)
+                .autoOffsetReset(reset)
+                .maxPollRecords(RECORDS_PER_COMMIT)
+                .build();
     }
 
     private void checkFrom() {
@@ -128,20 +169,18 @@ public final class ConsumeCommand implements Callable<Integer> {
         }
     }
 
-    private void printRecords(Consumer consumer) {
+    private void printRecords(Consumer consumer, ConsumeProgress progress, Shutdown shutdown) {
         long printed = 0;
-        long lastRecordNs = Machine.nanoTime();
-        while (printed < max && !terminal.out().checkError()) {
-            for (ConsumedRecord record : consumer.poll(POLL_TIMEOUT)) {
-                if (printed == max) {
-                    break;
-                }
-                print(terminal.out(), record);
-                printed++;
-                lastRecordNs = Machine.nanoTime();
+        progress.resetIdleTime();
+        while (printed < max && !terminal.out().checkError() && !shutdown.isRequested()) {
+            List<ConsumedRecord> records = consumer.poll(POLL_TIMEOUT);
+            int count = (int) Math.min(records.size(), max - printed);
+            records.subList(0, count).forEach(record -> print(terminal.out(), record));
+            printed += count;
+            if (count > 0) {
+                progress.onPrinted(records, count);
             }
-            double idleSeconds = (Machine.nanoTime() - lastRecordNs) / (double) TimeUnit.SECONDS.toNanos(1);
-            if (timeoutSeconds != null && idleSeconds >= timeoutSeconds) {
+            if (timeoutSeconds != null && progress.isIdleFor(timeoutSeconds)) {
                 return;
             }
         }

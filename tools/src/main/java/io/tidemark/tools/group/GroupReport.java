@@ -1,0 +1,139 @@
+package io.tidemark.tools.group;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerGroupDescription;
+import io.tidemark.client.MemberDescription;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A group's progress in all partitions of the topics that it reads. */
+record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
+    /** The log is null while the partition has no leader. */
+    record Row(
+            TopicPartition name,
+            @Nullable Long committed,
+            @Nullable OffsetRange log,
+            @Nullable String member) {
+        @Nullable
+        Long end() {
+            return log == null ? null : log.end();
+        }
+
+        @Nullable
+        Long lag() {
+            return log == null
+                    ? null
+                    : Math.max(0, log.end() - Math.max(log.start(), committed == null ? 0 : committed));
+        }
+    }
+
+    static GroupReport read(Client client, String groupId) {
+        ConsumerGroupDescription group = client.admin().describeConsumerGroup(groupId);
+        Map<TopicPartition, String> owners = new HashMap<>();
+        group.members().forEach(member -> member.assignment().forEach(name -> owners.put(name, member.memberId())));
+        Set<String> topics = Stream.concat(owners.keySet().stream(), group.offsets().keySet().stream())
+                .map(TopicPartition::topic)
+                .collect(Collectors.toSet());
+        List<Row> rows = new ArrayList<>();
+        try (Consumer consumer = client.consumer()) {
+            for (TopicDescription topic : client.admin().describeTopics()) {
+                if (!topics.contains(topic.name())) {
+                    continue;
+                }
+                List<TopicPartition> all = Partitions.of(topic);
+                List<TopicPartition> online = all.stream()
+                        .filter(name -> topic.partitions().get(name.partition()).leader() >= 0)
+                        .toList();
+                Map<TopicPartition, OffsetRange> logs = OffsetRange.read(consumer, online);
+                for (TopicPartition name : all) {
+                    OffsetAndMetadata at = group.offsets().get(name);
+                    rows.add(new Row(name, at == null ? null : at.offset(), logs.get(name), owners.get(name)));
+                }
+            }
+        }
+        return new GroupReport(group, rows);
+    }
+
+    /** Returns null if the lag of a partition is unknown. */
+    private @Nullable Long totalLag() {
+        long total = 0;
+        for (Row row : rows) {
+            Long lag = row.lag();
+            if (lag == null) {
+                return null;
+            }
+            total += lag;
+        }
+        return total;
+    }
+
+    void printTable(PrintStream out) {
+        out.println("group=" + group.groupId() + " state=" + group.state() + " generation=" + group.generation()
+                + " coordinator=" + group.coordinator() + " members="
+                + group.members().size() + " lag=" + cell(totalLag()));
+        for (MemberDescription member : group.members()) {
+            out.println("member=" + member.memberId() + " instance=" + cell(member.groupInstanceId()) + " partitions="
+                    + member.assignment().size());
+        }
+        int width = rows.stream().mapToInt(row -> row.name().topic().length()).reduce("topic".length(), Math::max);
+        String format = "%-" + width + "s  %9s  %12s  %12s  %12s  %s%n";
+        out.printf(format, "topic", "partition", "committed", "end", "lag", "member");
+        for (Row row : rows) {
+            out.printf(
+                    format,
+                    row.name().topic(),
+                    row.name().partition(),
+                    cell(row.committed()),
+                    cell(row.end()),
+                    cell(row.lag()),
+                    cell(row.member()));
+        }
+    }
+
+    private static String cell(@Nullable Object value) {
+        return value == null ? "-" : value.toString();
+    }
+
+    void writeJson(JsonGenerator json) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("group", group.groupId());
+        json.writeStringField("state", group.state());
+        json.writeNumberField("generation", group.generation());
+        json.writeNumberField("coordinator", group.coordinator());
+        json.writeObjectField("lag", totalLag());
+        json.writeArrayFieldStart("members");
+        for (MemberDescription member : group.members()) {
+            json.writeStartObject();
+            json.writeStringField("member", member.memberId());
+            json.writeStringField("instance", member.groupInstanceId());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("partitions");
+        for (Row row : rows) {
+            json.writeStartObject();
+            json.writeStringField("topic", row.name().topic());
+            json.writeNumberField("partition", row.name().partition());
+            json.writeObjectField("committed", row.committed());
+            json.writeObjectField("end", row.end());
+            json.writeObjectField("lag", row.lag());
+            json.writeStringField("member", row.member());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeEndObject();
+    }
+}

@@ -1,0 +1,181 @@
+package io.tidemark.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.tools.system.Terminal;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the group commands, and the admin calls behind them, against one broker. */
+@Timeout(120)
+final class GroupCommandsTest {
+    private static final TopicPartition FIRST = new TopicPartition("jobs", 0);
+
+    private Broker broker;
+    private Client client;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        broker = Broker.start(BrokerConfig.builder()
+                .brokerId(1)
+                .dataDirectory(directory)
+                .coordination("local:memory")
+                .build());
+        client = broker.client();
+        client.admin().createTopic("jobs", 2, 1);
+        IntStream.range(0, 10).forEach(this::send);
+    }
+
+    @AfterEach
+    void stop() {
+        broker.close();
+    }
+
+    @Test
+    void shouldCommitExactlyWhatWasPrinted() {
+        List<String> printed = new ArrayList<>(succeed("consume --topic jobs --group g --max 3"));
+        assertTrue(succeed("group describe g").get(0).endsWith("coordinator=1 members=0 lag=7"));
+        printed.addAll(succeed("consume --topic jobs --group g --max 7"));
+
+        assertEquals("0123456789", printed.stream().sorted().collect(Collectors.joining()));
+        assertEquals(List.of(), succeed("consume --topic jobs --group g --timeout 0.1"));
+        assertTrue(succeed("group describe g --json")
+                .get(0)
+                .contains("\"partition\":1,\"committed\":5,\"end\":5,\"lag\":0,\"member\":null}"));
+        send(10);
+        assertEquals(List.of("10"), succeed("consume --topic jobs --group g --from end --max 1"));
+    }
+
+    @Test
+    void shouldCommitNothingWhenTheOutputFails() {
+        PrintStream closed = new PrintStream(OutputStream.nullOutputStream());
+        closed.close();
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), closed, closed, false);
+
+        assertEquals(1, Tidemark.run(terminal, arguments("consume --topic jobs --group g")));
+        assertEquals(Map.of(), client.admin().listConsumerGroupOffsets("g"));
+    }
+
+    @Test
+    void shouldResetOffsets() {
+        client.admin().deleteRecords("jobs", 0, 1);
+        assertReset("--topic jobs --to end", 5);
+        assertReset("--to beginning --dry-run", 5);
+        assertReset("--shift-by -2", 3);
+        assertReset("--shift-by " + Long.MAX_VALUE, 5);
+        assertReset("--shift-by " + Long.MIN_VALUE, 1);
+        assertReset("--to 1970-01-01T00:00:03Z", 2);
+        assertReset("--to 2100-01-01T00:00:00+01:00", 5);
+        assertReset("--to beginning", 1);
+        assertReset("--to 4 --partition 1", 1);
+        assertEquals(List.of("9"), succeed("consume --topic jobs --partition 1 --group g --max 1"));
+        assertEquals(List.of("3"), succeed("consume --topic jobs --partition 1 --from 1 --group g --max 1"));
+    }
+
+    @Test
+    void shouldListAndDeleteGroups() {
+        assertEquals(List.of("[]"), succeed("group list --json"));
+        assertEquals(List.of(), client.admin().describeInternalTopics());
+        for (String group : List.of("h", "b", "a")) {
+            succeed("group reset-offsets " + group + " --topic jobs --to end");
+        }
+        succeed("group delete b");
+        assertEquals(List.of("a", "h"), succeed("group list"));
+        succeed("group delete a --topic jobs");
+        assertEquals(Map.of(), client.admin().listConsumerGroupOffsets("a"));
+        client.admin().deleteTopic("jobs");
+        client.admin().createTopic("jobs", 2, 1);
+        assertEquals(Map.of(), client.admin().listConsumerGroupOffsets("h"));
+    }
+
+    @Test
+    void shouldDescribeButNotChangeAnActiveGroup() {
+        try (Consumer member = client.consumer(
+                ConsumerConfig.builder().groupId("g").groupInstanceId("one").build())) {
+            member.subscribe("jobs");
+            assertFalse(member.poll(Duration.ofSeconds(60)).isEmpty());
+
+            List<String> lines = succeed("group describe g");
+            assertTrue(lines.get(1).endsWith("instance=one partitions=2"), lines::toString);
+            assertTrue(lines.get(3).matches("jobs +0 +- +5 +5 +\\w\\S+"), lines::toString);
+            assertFails("group delete g", 1, "the group has members");
+            assertFails("group reset-offsets g --topic jobs --to end", 1, "the group has members");
+            assertFails("consume --topic jobs --partition 0 --group g", 1, "only current members");
+        }
+    }
+
+    @Test
+    void shouldRejectInvalidInput() {
+        assertFails("group delete g", 1, "unknown group");
+        assertFails("group describe g", 1, "unknown group");
+        assertFails("group describe " + "g".repeat(70_000), 1, "1 to 255");
+        assertFails("group reset-offsets g --to end", 1, "unknown group");
+        assertFails("group reset-offsets g", 2, "either --to or --shift-by");
+        assertFails("group reset-offsets g --to yesterday", 2, "to=yesterday");
+        assertFails("group reset-offsets g --topic jobs --to 6", 1, "endOffset=5");
+        assertFails("consume --topic missing --group g", 1, "unknown topic");
+        var unknown = Map.of(new TopicPartition("jobs", 2), new OffsetAndMetadata(0));
+        assertThrows(UnknownTopicException.class, () -> client.admin().alterConsumerGroupOffsets("g", unknown));
+        assertEquals(List.of(), succeed("group list"));
+    }
+
+    private void send(int number) {
+        try (Producer producer = client.producer()) {
+            producer.send(new ProducerRecord("jobs", Integer.toString(number).getBytes(UTF_8))
+                            .withPartition(number % 2)
+                            .withTimestamp(1000L * number))
+                    .join();
+        }
+    }
+
+    private void assertReset(String options, long expected) {
+        succeed("group reset-offsets g " + options);
+        assertEquals(
+                expected,
+                client.admin().listConsumerGroupOffsets("g").get(FIRST).offset(),
+                options);
+    }
+
+    private void assertFails(String command, int exitCode, String message) {
+        CommandRun run = CommandRun.of(arguments(command));
+        assertEquals(exitCode, run.exitCode(), run.describe());
+        assertTrue(run.err().contains(message), run.describe());
+    }
+
+    private List<String> succeed(String command) {
+        CommandRun run = CommandRun.of(arguments(command));
+        assertEquals(0, run.exitCode(), run.describe());
+        return run.outLines();
+    }
+
+    private String[] arguments(String command) {
+        return (command + " --brokers " + broker.address()).split(" ", -1);
+    }
+}
