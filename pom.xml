@@ -24,6 +24,7 @@
     <module>replication</module>
     <module>sim</module>
     <module>tools</module>
+    <module>examples</module>
     <module>jmh</module>
     <module>integration-tests</module>
   </modules>

@@ -1,0 +1,5 @@
+/** Small applications that use only the public API and keep working through a broker failure. */
+@NullMarked
+package io.tidemark.examples;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,27 @@
+package io.tidemark.examples;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+
+/** Keeps the examples usable outside this repository. */
+@AnalyzeClasses(packages = "io.tidemark.examples", importOptions = ImportOption.DoNotIncludeTests.class)
+final class ArchitectureTest {
+    @ArchTest
+    static final ArchRule ONLY_PUBLIC_API = classes()
+            .should()
+            .onlyDependOnClassesThat()
+            .resideInAnyPackage(
+                    "java..",
+                    "org.jspecify..",
+                    "io.tidemark.examples",
+                    "io.tidemark.broker",
+                    "io.tidemark.client",
+                    "io.tidemark.log",
+                    "io.tidemark.coordination..");
+
+    private ArchitectureTest() {}
+}
