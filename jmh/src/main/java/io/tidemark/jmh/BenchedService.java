@@ -4,6 +4,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.jmh.cluster.LoopbackZooKeeper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -12,10 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Properties;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apache.zookeeper.server.embedded.ExitHandler;
 import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 
 /** A coordination service started on this machine for a benchmark, with a temporary data directory. */
@@ -89,21 +87,7 @@ abstract class BenchedService implements AutoCloseable {
 
         Zk(Path directory) {
             super(directory);
-            Properties properties = new Properties();
-            properties.setProperty("clientPort", "0");
-            properties.setProperty("clientPortAddress", "127.0.0.1");
-            properties.setProperty("tickTime", "1000");
-            properties.setProperty("admin.enableServer", "false");
-            try {
-                server = ZooKeeperServerEmbedded.builder()
-                        .baseDir(directory)
-                        .configuration(properties)
-                        .exitHandler(ExitHandler.LOG_ONLY)
-                        .build();
-                server.start(TimeUnit.SECONDS.toMillis(60));
-            } catch (Exception failed) {
-                throw new IllegalStateException("cannot start ZooKeeper", failed);
-            }
+            server = LoopbackZooKeeper.start(directory);
         }
 
         @Override

@@ -1,0 +1,63 @@
+package io.tidemark.jmh.cluster;
+
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.agrona.IoUtil;
+
+/**
+ * Starts one cluster and takes a sample for each line {@code LOAD MILLISECONDS} of standard input. For example, with
+ * the argument {@code tidemark_tcp}: {@code throughput:100:3:none 2000}.
+ */
+public final class ClusterWorker {
+    /** Starts an output line that continues with {@code name=value} metrics. Libraries may print other lines. */
+    public static final String REPLY = "sample ";
+
+    private ClusterWorker() {}
+
+    public static void main(String[] arguments) {
+        // The nodes' threads would keep a failed worker running.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            System.exit(1);
+        });
+        try {
+            serve(ClusterType.valueOf(arguments[0].toUpperCase(Locale.ROOT)));
+        } catch (Exception e) {
+            throw new IllegalStateException("the cluster failed", e);
+        }
+        System.exit(0);
+    }
+
+    private static void serve(ClusterType type) throws Exception {
+        Path directory = Files.createTempDirectory("tidemark-cluster");
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            ProcessHandle.current().children().forEach(node -> {
+                node.destroyForcibly();
+                node.onExit().join();
+            });
+            IoUtil.delete(directory.toFile(), true);
+        }));
+        RunningCluster cluster = type.start(directory);
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line = input.readLine(); line != null; line = input.readLine()) {
+            String[] words = line.split(" ", 2);
+            Load load = Load.parse(words[0]);
+            if (!type.supports(load)) {
+                throw new IllegalArgumentException("unsupported option: cluster=" + type + ", load=" + load);
+            }
+            Map<String, Double> metrics =
+                    LoadGenerator.sample(cluster, load, Duration.ofMillis(Long.parseLong(words[1])));
+            System.out.println(metrics.entrySet().stream()
+                    .map(Object::toString)
+                    .sorted()
+                    .collect(Collectors.joining(" ", REPLY, "")));
+        }
+    }
+}

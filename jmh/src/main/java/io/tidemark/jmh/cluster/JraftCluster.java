@@ -1,0 +1,158 @@
+package io.tidemark.jmh.cluster;
+
+import com.alipay.remoting.rpc.RpcServer;
+import com.alipay.sofa.jraft.Closure;
+import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.RaftServiceFactory;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
+import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import com.alipay.sofa.jraft.util.RpcFactoryHelper;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import org.agrona.IoUtil;
+
+/** Three SOFAJRaft nodes in this JVM. Each sample has its own group, so RocksDB does no work between samples. */
+final class JraftCluster implements RunningCluster {
+    /** Tasks in flight. JRaft rejects tasks when a ring is full. */
+    private static final int WINDOW = 16_384;
+
+    private static final int ELECTION_TIMEOUT_MS = 30_000;
+
+    private final List<PeerId> peers = new ArrayList<>();
+    private final Path directory;
+    private int groups;
+
+    JraftCluster(Path directory) throws IOException {
+        this.directory = directory;
+        System.setProperty("logging.path", directory.toString());
+        // Bolt fails requests above this mark, and the replicator then pauses.
+        System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(64 << 20));
+        RpcFactoryHelper.rpcFactory().ensurePipeline();
+        for (int port : Startup.freePorts(Startup.NODES)) {
+            PeerId peer = new PeerId(Startup.HOST, port);
+            // JRaft's own factory would listen on every interface.
+            BoltRpcServer server = new BoltRpcServer(new RpcServer(Startup.HOST, port, true));
+            RaftRpcServerFactory.addRaftRequestProcessors(server);
+            server.init(null);
+            NodeManager.getInstance().addAddress(peer.getEndpoint());
+            peers.add(peer);
+        }
+    }
+
+    @Override
+    public Sender open(Load load, Runnable onCommit) throws IOException {
+        String group = "bench-" + groups++;
+        List<Node> nodes = new ArrayList<>();
+        for (PeerId peer : peers) {
+            Path home = Files.createDirectories(directory.resolve(group).resolve("node-" + nodes.size()));
+            NodeOptions options = new NodeOptions();
+            options.setInitialConf(new Configuration(peers));
+            options.setFsm(new Acknowledger());
+            options.setLogUri(home.resolve("log").toString());
+            options.setRaftMetaUri(home.resolve("meta").toString());
+            // The first node starts an election soon, and then sends heartbeats at the default interval.
+            options.setElectionTimeoutMs(nodes.isEmpty() ? 300 : ELECTION_TIMEOUT_MS);
+            options.getRaftOptions().setElectionHeartbeatFactor(3);
+            options.getRaftOptions().setMaxElectionDelayMs(10);
+            options.getRaftOptions().setSync(load.option() == Load.Option.FSYNC);
+            options.getRaftOptions().setApplyBatch(256);
+            options.getRaftOptions().setDisruptorBufferSize(2 * WINDOW);
+            options.getRaftOptions().setOpenStatistics(false);
+            nodes.add(RaftServiceFactory.createAndInitRaftNode(group, peer, options));
+        }
+
+        Startup.await("a JRaft leader", () -> nodes.stream().anyMatch(Node::isLeader));
+        nodes.get(0).resetElectionTimeoutMs(ELECTION_TIMEOUT_MS);
+        GroupSender sender = new GroupSender(nodes, load.newValue(), onCommit);
+        sender.sendAndWait();
+        sender.committed.set(0);
+        return sender;
+    }
+
+    private static final class Acknowledger extends StateMachineAdapter {
+        @Override
+        public void onApply(Iterator entries) {
+            for (; entries.hasNext(); entries.next()) {
+                if (entries.done() != null) {
+                    entries.done().run(Status.OK());
+                }
+            }
+        }
+    }
+
+    private final class GroupSender implements Sender {
+        private final Semaphore window = new Semaphore(WINDOW);
+        private final AtomicLong committed = new AtomicLong();
+        private final List<Node> nodes;
+        private final Node leader;
+        private final byte[] value;
+        private final Closure done;
+
+        GroupSender(List<Node> nodes, byte[] value, Runnable onCommit) {
+            this.nodes = nodes;
+            this.value = value;
+            leader = nodes.stream().filter(Node::isLeader).findAny().orElseThrow();
+            done = status -> {
+                count(status);
+                onCommit.run();
+                window.release();
+            };
+        }
+
+        private void count(Status status) {
+            if (status.isOk()) {
+                committed.incrementAndGet();
+            }
+        }
+
+        @Override
+        public void send() throws InterruptedException {
+            if (!window.tryAcquire()) {
+                // Waiting for several slots avoids one wake-up per task.
+                window.acquire(WINDOW / 16);
+                window.release(WINDOW / 16 - 1);
+            }
+            leader.apply(new Task(ByteBuffer.wrap(value), done));
+        }
+
+        @Override
+        public void sendAndWait() {
+            CompletableFuture<Status> result = new CompletableFuture<>();
+            leader.apply(new Task(ByteBuffer.wrap(value), result::complete));
+            count(result.join());
+        }
+
+        @Override
+        public void flush() throws InterruptedException {
+            window.acquire(WINDOW);
+            window.release(WINDOW);
+        }
+
+        @Override
+        public long finish() throws InterruptedException {
+            // A leader that stopped first would hand over to a follower.
+            nodes.stream().sorted(Comparator.comparing(Node::isLeader)).forEachOrdered(Node::shutdown);
+            for (Node node : nodes) {
+                node.join();
+            }
+            IoUtil.delete(directory.resolve(leader.getGroupId()).toFile(), true);
+            return committed.get();
+        }
+    }
+}

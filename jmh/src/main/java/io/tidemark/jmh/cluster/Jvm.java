@@ -1,0 +1,66 @@
+package io.tidemark.jmh.cluster;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Starts and stops child JVMs. Every system gets the same heap and collector. */
+public final class Jvm {
+    public static final String CLASS_PATH = System.getProperty("java.class.path");
+
+    private Jvm() {}
+
+    /** Returns a command that keeps its temporary files in {@code directory}. */
+    public static ProcessBuilder command(String classPath, Path directory, Class<?> main, List<String> arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xms1g",
+                "-Xmx1g",
+                "-XX:+UseG1GC",
+                "-XX:MaxGCPauseMillis=20",
+                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
+                "--add-opens=java.base/java.util.zip=ALL-UNNAMED",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+                "-Djava.io.tmpdir=" + directory,
+                "-cp",
+                classPath,
+                main.getName()));
+        command.addAll(arguments);
+        return new ProcessBuilder(command);
+    }
+
+    /** Starts a node, which must call {@link #haltWithParent}. */
+    static void startNode(Path directory, Class<?> main, String... arguments) throws IOException {
+        command(CLASS_PATH, directory, main, List.of(arguments))
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    /** Keeps this JVM running until its standard input ends, which happens even if the parent is killed. */
+    static void haltWithParent() {
+        new Thread(() -> {
+                    try {
+                        System.in.transferTo(OutputStream.nullOutputStream());
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    } finally {
+                        Runtime.getRuntime().halt(0);
+                    }
+                })
+                .start();
+    }
+
+    /** Lets a child run its shutdown hooks, then kills it and its descendants. */
+    public static void stop(ProcessHandle child) {
+        List<ProcessHandle> descendants = child.descendants().toList();
+        child.destroy();
+        child.onExit().completeOnTimeout(child, 10, TimeUnit.SECONDS).join();
+        child.destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
+    }
+}

@@ -1,0 +1,28 @@
+package io.tidemark.jmh.cluster;
+
+/** Three running nodes. They stop with the JVM that started them. */
+interface RunningCluster {
+    /**
+     * Prepares for one sample, and returns when records can commit.
+     *
+     * @param onCommit called in order for each record of {@link Sender#send}, at least for a fixed-rate load
+     */
+    Sender open(Load load, Runnable onCommit) throws Exception;
+
+    /** Sends the load's value from one thread. */
+    interface Sender {
+        /** Blocks only for back pressure. */
+        void send() throws Exception;
+
+        void sendAndWait() throws Exception;
+
+        /** For clients without a thread: receives pending acknowledgements, at most until the deadline. */
+        default void poll(long deadlineNs) {}
+
+        /** Waits until every record has committed or failed. */
+        void flush() throws Exception;
+
+        /** Frees the sample's resources, and returns how many of its records committed. */
+        long finish() throws Exception;
+    }
+}
