@@ -21,7 +21,7 @@ final class Scenarios {
             ElectionScenarios.class,
             EpochScenarios.class,
             FullDiskScenarios.class,
-            IsrScenarios.class,
+            GroupScenarios.class, IsrScenarios.class,
             MoveScenarios.class,
             OutageScenarios.class,
             PowerScenarios.class,

@@ -145,9 +145,12 @@ final class SimRun {
         if (hasEmbeddedClients) {
             cluster.hosts().enable();
         }
+GroupWorkload groups = new GroupWorkload(cluster, seed);
+if (seed % 10 == 9) { groups.start(); }
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
+groups.finish();
         int changes = cluster.oracle().leaderChanges();
         crashGapNs = OneCrash.check(cluster);
         awaitConvergence(cluster);

@@ -1,0 +1,57 @@
+package io.tidemark.sim;
+
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.TidemarkException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.List;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.OffsetReset;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.internal.SteppedClient;
+
+/** A process whose consumer shares the topic with its group and commits what it has processed. */
+final class GroupWorker extends SimProcess {
+    static final String GROUP = "workers";
+
+    private static final long POLL_NS = 100_000_000L;
+
+    private final SimCluster cluster;
+    private final GroupWorkload workload;
+    private final Consumer consumer;
+    private CompletableFuture<?> commit = CompletableFuture.completedFuture(true);
+
+    GroupWorker(SimCluster cluster, SimMachine machine, String name, GroupWorkload workload) {
+        super(cluster.world(), machine, name);
+        this.cluster = cluster;
+        this.workload = workload;
+        SteppedClient client = new SteppedClient(
+                String.join(",", cluster.brokers().stream().map(SimBroker::address).toList()),
+                ClientConfig.builder().connectTimeout(Duration.ofSeconds(2)).requestTimeout(Duration.ofSeconds(5)).build(),
+                cluster.network().factory(this), world.nanoClock(machine), world.epochClock(machine));
+        add(client.agent(), client::park).start();
+        consumer = client.consumer(ConsumerConfig.builder().groupId(GROUP).enableAutoCommit(false).autoOffsetReset(OffsetReset.EARLIEST)
+                .maxPollRecords(50).sessionTimeout(Duration.ofSeconds(3)).maxPollInterval(Duration.ofSeconds(6)).build());
+        consumer.subscribe(SimClient.TOPIC);
+        run(POLL_NS, this::poll);
+    }
+
+    void kill() {
+        die();
+        cluster.network().processDied(this);
+    }
+
+    private void poll() {
+        try {
+            List<ConsumedRecord> records = consumer.poll(Duration.ZERO);
+            records.forEach(record -> workload.onProcessed(name, record));
+            if (commit.isDone() && !consumer.assignment().isEmpty() && (!records.isEmpty() || workload.isFinishing())) {
+                commit = consumer.commitAsync();
+            }
+        } catch (TidemarkException failure) {
+            workload.onFailure(name, failure);
+        }
+        run(POLL_NS, this::poll);
+    }
+}
