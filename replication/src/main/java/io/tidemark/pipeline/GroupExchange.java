@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -10,16 +11,21 @@ final class GroupExchange {
     final GroupRequest request;
     private final InboundConnection source;
     private final long correlationId;
+private final int requestBytes;
     private final MessageWriter writer;
     private boolean replied;
 
-    GroupExchange(GroupRequest request, InboundConnection source, long correlationId, MessageWriter writer) {
+    GroupExchange(GroupRequest request, InboundConnection source, GroupRequestDecoder message, MessageWriter writer) {
         this.request = request;
         this.source = source;
-        this.correlationId = correlationId;
+        this.correlationId = message.correlationId();
+this.requestBytes = message.encodedLength();
         this.writer = writer;
         source.onParked();
     }
+
+/** Returns the encoded size of the request and this reply together. */
+int bytesWith(GroupReply reply) { GroupCodec.encode(writer, correlationId, reply); return requestBytes + writer.length(); }
 
     void reply(GroupReply reply) {
         if (!replied) {

@@ -24,9 +24,9 @@ final class GroupPartition {
     private static final long MILLISECOND_NS = 1_000_000L;
     private static final long COMMIT_TIMEOUT_NS = 5_000 * MILLISECOND_NS;
     private static final long LOAD_RETRY_NS = 1_000 * MILLISECOND_NS;
-    private static final int HELD_MAX = 4096;
+    private static final int HELD_BYTES_MAX = 2 << 20;
 
-    private record Held(GroupExchange exchange, GroupReply reply, long endOffset, long deadlineNs) {}
+    private record Held(GroupExchange exchange, GroupReply reply, int bytes, long endOffset, long deadlineNs) {}
 
     private final Lane lane;
     private final LaneContext context;
@@ -42,6 +42,7 @@ final class GroupPartition {
     private @Nullable GroupReply loading;
 
     private long loadAtNs;
+private long heldBytes;
 
     GroupPartition(Lane lane, LaneContext context, LanePartition partition, PartitionLeader leader, LaneFaults faults) {
         this.lane = lane;
@@ -72,7 +73,7 @@ final class GroupPartition {
             GroupExchange exchange = queued.remove();
             if (loading != null) {
                 send(exchange, loading);
-            } else if (held.size() >= HELD_MAX && !(exchange.request instanceof GroupRequest.Heartbeat)) {
+            } else if (heldBytes >= HELD_BYTES_MAX && !(exchange.request instanceof GroupRequest.Heartbeat)) {
                 send(exchange, error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "too many requests wait for replication"));
             } else if (!isLeased(exchange.request)) {
                 send(exchange, leaseLost());
@@ -93,13 +94,17 @@ final class GroupPartition {
                 || reply.code() == ErrorCode.MEMBER_ID_REQUIRED) {
             send(exchange, reply);
         } else {
-            held.add(new Held(exchange, reply, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
+            int bytes = exchange.bytesWith(reply);
+heldBytes += bytes;
+held.add(new Held(exchange, reply, bytes, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
         }
     }
 
+private Held removeHeld() { heldBytes -= held.element().bytes; return held.remove(); }
+
     void sendCommitted() {
         while (!held.isEmpty() && held.element().endOffset <= partition.highWatermark) {
-            Held next = held.remove();
+            Held next = removeHeld();
             send(next.exchange, isLeased(next.exchange.request) ? next.reply : leaseLost());
         }
     }
@@ -136,7 +141,7 @@ final class GroupPartition {
         }
         while (!held.isEmpty() && nowNs >= held.element().deadlineNs) {
             send(
-                    held.remove().exchange,
+                    removeHeld().exchange,
                     error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "replication timed out, and the outcome is unknown"));
         }
     }

@@ -58,7 +58,7 @@ final class GroupService {
                 if (partition.number() == request.groupsPartition()
                         && partition.isLeading()
                         && !(request instanceof GroupRequest.Find)) {
-                    partition.enqueue(new GroupExchange(request, source, message.correlationId(), writer));
+                    partition.enqueue(new GroupExchange(request, source, message, writer));
                     return true;
                 }
             }
