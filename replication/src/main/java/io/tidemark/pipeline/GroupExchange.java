@@ -1,17 +1,17 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
 
 /** A group request that counts as pending on its connection until it gets its one reply. Owned by the lane. */
 final class GroupExchange {
     final GroupRequest request;
     private final InboundConnection source;
     private final long correlationId;
-private final int requestBytes;
+    private final int requestBytes;
     private final MessageWriter writer;
     private boolean replied;
 
@@ -19,13 +19,16 @@ private final int requestBytes;
         this.request = request;
         this.source = source;
         this.correlationId = message.correlationId();
-this.requestBytes = message.encodedLength();
+        this.requestBytes = message.encodedLength();
         this.writer = writer;
         source.onParked();
     }
 
-/** Returns the encoded size of the request and this reply together. */
-int bytesWith(GroupReply reply) { GroupCodec.encode(writer, correlationId, reply); return requestBytes + writer.length(); }
+    /** Returns the encoded size of the request and this reply together. */
+    int bytesWith(GroupReply reply) {
+        GroupCodec.encode(writer, correlationId, reply);
+        return requestBytes + writer.length();
+    }
 
     void reply(GroupReply reply) {
         if (!replied) {

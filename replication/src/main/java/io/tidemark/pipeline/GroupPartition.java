@@ -42,7 +42,7 @@ final class GroupPartition {
     private @Nullable GroupReply loading;
 
     private long loadAtNs;
-private long heldBytes;
+    private long heldBytes;
 
     GroupPartition(Lane lane, LaneContext context, LanePartition partition, PartitionLeader leader, LaneFaults faults) {
         this.lane = lane;
@@ -95,12 +95,15 @@ private long heldBytes;
             send(exchange, reply);
         } else {
             int bytes = exchange.bytesWith(reply);
-heldBytes += bytes;
-held.add(new Held(exchange, reply, bytes, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
+            heldBytes += bytes;
+            held.add(new Held(exchange, reply, bytes, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
         }
     }
 
-private Held removeHeld() { heldBytes -= held.element().bytes; return held.remove(); }
+    private Held removeHeld() {
+        heldBytes -= held.element().bytes;
+        return held.remove();
+    }
 
     void sendCommitted() {
         while (!held.isEmpty() && held.element().endOffset <= partition.highWatermark) {

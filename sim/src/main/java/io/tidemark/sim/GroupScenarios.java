@@ -1,14 +1,15 @@
 package io.tidemark.sim;
 
-import io.tidemark.wire.GroupOffset;
-import io.tidemark.wire.GroupRequest.Membership;
-import io.tidemark.wire.GroupReply;
-import java.util.UUID;
-import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.GroupRequest;
-import java.util.List;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
+
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Membership;
+import java.util.List;
+import java.util.UUID;
 
 /** Committed offsets and group membership across failures. */
 final class GroupScenarios {
@@ -34,9 +35,13 @@ final class GroupScenarios {
             SimBroker coordinator = coordinator(scenario, ask(scenario, commit(scenario, Membership.NONE, 1)));
             var reply = scenario.client.client().group(commit(scenario, Membership.NONE, 2));
             for (SimBroker follower : scenario.cluster.brokers()) {
-                scenario.stepUntil("the commit is copied", () -> follower.replicas().stream().anyMatch(view -> view.logEndOffset() == 2));
+                scenario.stepUntil(
+                        "the commit is copied",
+                        () -> follower.replicas().stream().anyMatch(view -> view.logEndOffset() == 2));
             }
-            scenario.cluster.brokers().forEach(other -> scenario.cluster.network().cut(coordinator.machine.host, other.machine.host));
+            scenario.cluster
+                    .brokers()
+                    .forEach(other -> scenario.cluster.network().cut(coordinator.machine.host, other.machine.host));
             scenario.await("the acknowledgement", reply::isDone);
             scenario.kill(coordinator);
             demand("G-01", committed(scenario) == 2, "the next coordinator has the acknowledged offset");
@@ -51,11 +56,17 @@ final class GroupScenarios {
             Membership current = rebalance(scenario, id);
             SimBroker paused = coordinator(scenario, ask(scenario, commit(scenario, current, 1)));
             scenario.process(paused).pause(30 * SECOND_NS);
-scenario.cutFromCoordination(paused);
+            scenario.cutFromCoordination(paused);
 
             GroupReply reply = ask(scenario, commit(scenario, current, 2));
-            demand("G-04", reply.code() == ErrorCode.NONE && coordinator(scenario, reply) != paused, "the member continues: " + reply);
-            demand("G-03", ask(scenario, commit(scenario, stale, 9)).code() == ErrorCode.ILLEGAL_GENERATION, "the older generation is fenced");
+            demand(
+                    "G-04",
+                    reply.code() == ErrorCode.NONE && coordinator(scenario, reply) != paused,
+                    "the member continues: " + reply);
+            demand(
+                    "G-03",
+                    ask(scenario, commit(scenario, stale, 9)).code() == ErrorCode.ILLEGAL_GENERATION,
+                    "the older generation is fenced");
             demand("G-03", committed(scenario) == 2, "its offset is not stored");
             scenario.end();
         }
@@ -81,22 +92,26 @@ scenario.cutFromCoordination(paused);
     }
 
     private static GroupRequest join(String memberId) {
-        return new GroupRequest.Join(GROUP, memberId, "", "", 20_000, 20_000, "test", List.of(new GroupRequest.Entry("any", new byte[0])));
+        return new GroupRequest.Join(
+                GROUP, memberId, "", "", 20_000, 20_000, "test", List.of(new GroupRequest.Entry("any", new byte[0])));
     }
 
     private static Membership rebalance(Scenario scenario, String memberId) {
-        Membership member = new Membership(memberId, "", ask(scenario, join(memberId)).group().generation());
+        Membership member = new Membership(
+                memberId, "", ask(scenario, join(memberId)).group().generation());
         ask(scenario, new GroupRequest.Sync(GROUP, member, List.of()));
         return member;
     }
 
     private static GroupRequest commit(Scenario scenario, Membership member, long offset) {
         UUID topicId = scenario.cluster.oracle().admin().idOf(SimClient.TOPIC);
-        return new GroupRequest.Commit(GROUP, member, List.of(new GroupOffset(SimClient.TOPIC, topicId, 0, offset, -1, "")));
+        return new GroupRequest.Commit(
+                GROUP, member, List.of(new GroupOffset(SimClient.TOPIC, topicId, 0, offset, -1, "")));
     }
 
     private static long committed(Scenario scenario) {
-        List<GroupOffset> offsets = ask(scenario, new GroupRequest.FetchOffsets(GROUP)).offsets();
+        List<GroupOffset> offsets =
+                ask(scenario, new GroupRequest.FetchOffsets(GROUP)).offsets();
         return offsets.isEmpty() ? -1 : offsets.get(0).offset();
     }
 

@@ -1,15 +1,15 @@
 package io.tidemark.sim;
 
-import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ClientConfig;
-import io.tidemark.client.TidemarkException;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
 import io.tidemark.client.ConsumedRecord;
-import io.tidemark.client.OffsetReset;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.OffsetReset;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.SteppedClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A process whose consumer shares the topic with its group and commits what it has processed. */
 final class GroupWorker extends SimProcess {
@@ -27,12 +27,24 @@ final class GroupWorker extends SimProcess {
         this.cluster = cluster;
         this.workload = workload;
         SteppedClient client = new SteppedClient(
-                String.join(",", cluster.brokers().stream().map(SimBroker::address).toList()),
-                ClientConfig.builder().connectTimeout(Duration.ofSeconds(2)).requestTimeout(Duration.ofSeconds(5)).build(),
-                cluster.network().factory(this), world.nanoClock(machine), world.epochClock(machine));
+                String.join(
+                        ",", cluster.brokers().stream().map(SimBroker::address).toList()),
+                ClientConfig.builder()
+                        .connectTimeout(Duration.ofSeconds(2))
+                        .requestTimeout(Duration.ofSeconds(5))
+                        .build(),
+                cluster.network().factory(this),
+                world.nanoClock(machine),
+                world.epochClock(machine));
         add(client.agent(), client::park).start();
-        consumer = client.consumer(ConsumerConfig.builder().groupId(GROUP).enableAutoCommit(false).autoOffsetReset(OffsetReset.EARLIEST)
-                .maxPollRecords(50).sessionTimeout(Duration.ofSeconds(3)).maxPollInterval(Duration.ofSeconds(6)).build());
+        consumer = client.consumer(ConsumerConfig.builder()
+                .groupId(GROUP)
+                .enableAutoCommit(false)
+                .autoOffsetReset(OffsetReset.EARLIEST)
+                .maxPollRecords(50)
+                .sessionTimeout(Duration.ofSeconds(3))
+                .maxPollInterval(Duration.ofSeconds(6))
+                .build());
         consumer.subscribe(SimClient.TOPIC);
         run(POLL_NS, this::poll);
     }

@@ -1,19 +1,20 @@
 package io.tidemark.sim;
 
-import java.util.Map;
+import io.tidemark.client.CommitFailedException;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
 import java.util.ArrayList;
-import io.tidemark.client.TidemarkException;
-import io.tidemark.wire.GroupReply;
-import io.tidemark.wire.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import io.tidemark.wire.GroupRequest;
-import java.util.List;
-import io.tidemark.client.ConsumedRecord;
-import java.util.SplittableRandom;
-import io.tidemark.client.CommitFailedException;
+
 /**
  * Runs three workers that are paused and replaced at random, and a client that commits offsets and reads them back.
  * Checks G-01, G-02 and G-04 until an election declares a loss.
@@ -40,18 +41,24 @@ final class GroupWorkload {
         this.random = new SplittableRandom(seed ^ 0x5eed0190L);
     }
 
-    void start() { replaceWorkers(); step(); }
+    void start() {
+        replaceWorkers();
+        step();
+    }
 
-void replaceWorkers() { workers.forEach(GroupWorker::kill); workers.clear();
+    void replaceWorkers() {
+        workers.forEach(GroupWorker::kill);
+        workers.clear();
         for (int i = 0; i < WORKERS; i++) {
             workers.add(newWorker());
-}
+        }
     }
 
     /** Workers share the machines of the other clients, and so their network faults. */
     private GroupWorker newWorker() {
         started++;
-        return new GroupWorker(cluster, cluster.clients().get(started % cluster.clientCount()).machine, "worker" + started, this);
+        return new GroupWorker(
+                cluster, cluster.clients().get(started % cluster.clientCount()).machine, "worker" + started, this);
     }
 
     private void step() {
@@ -73,12 +80,14 @@ void replaceWorkers() { workers.forEach(GroupWorker::kill); workers.clear();
     /** Each commit has its own key, because a delayed attempt may overwrite a later commit of the same key. */
     private void commitNewOffset() {
         commits++;
-        GroupOffset offset = new GroupOffset(SimClient.TOPIC, cluster.oracle().admin().idOf(SimClient.TOPIC), commits, commits, -1, "");
-        var unused = ask(new GroupRequest.Commit(PROBE_GROUP, Membership.NONE, List.of(offset))).thenAccept(reply -> {
-            if (reply.code() == ErrorCode.NONE) {
-                acknowledged.add(offset);
-            }
-        });
+        GroupOffset offset = new GroupOffset(
+                SimClient.TOPIC, cluster.oracle().admin().idOf(SimClient.TOPIC), commits, commits, -1, "");
+        var unused = ask(new GroupRequest.Commit(PROBE_GROUP, Membership.NONE, List.of(offset)))
+                .thenAccept(reply -> {
+                    if (reply.code() == ErrorCode.NONE) {
+                        acknowledged.add(offset);
+                    }
+                });
     }
 
     private CompletableFuture<?> readBack() {
@@ -94,14 +103,18 @@ void replaceWorkers() { workers.forEach(GroupWorker::kill); workers.clear();
     void onProcessed(String worker, ConsumedRecord record) {
         long end = processed.getOrDefault(record.partition(), 0L);
         if (record.offset() > end) {
-            violate("G-02", worker + " skipped from " + end + " to " + record.offset() + ": partition=" + record.partition());
+            violate(
+                    "G-02",
+                    worker + " skipped from " + end + " to " + record.offset() + ": partition=" + record.partition());
         }
         processed.put(record.partition(), Math.max(end, record.offset() + 1));
     }
 
     void onFailure(String worker, TidemarkException failure) {
         // With the smallest batch limit, members that have yet to expire can make the group too large.
-        if (!failure.reason().retriable() && !(failure instanceof CommitFailedException) && failure.reason() != ErrorCode.GROUP_MAX_SIZE_REACHED) {
+        if (!failure.reason().retriable()
+                && !(failure instanceof CommitFailedException)
+                && failure.reason() != ErrorCode.GROUP_MAX_SIZE_REACHED) {
             violate("G-04", worker + " failed: " + failure.getMessage());
         }
     }
@@ -118,8 +131,11 @@ void replaceWorkers() { workers.forEach(GroupWorker::kill); workers.clear();
         cluster.oracle().models().forEach((partition, model) -> ends.put(partition, model.committedEnd()));
         ends.values().removeIf(end -> end == 0);
         for (int round = 0; !workers.isEmpty() && !hasLoss(); round++) {
-            var done = CompletableFuture.allOf(readBack(), ask(new GroupRequest.FetchOffsets(GroupWorker.GROUP))
-                    .thenAccept(reply -> reply.offsets().forEach(offset -> stored.put(offset.partition(), offset.offset()))));
+            var done = CompletableFuture.allOf(
+                    readBack(),
+                    ask(new GroupRequest.FetchOffsets(GroupWorker.GROUP))
+                            .thenAccept(reply -> reply.offsets()
+                                    .forEach(offset -> stored.put(offset.partition(), offset.offset()))));
             cluster.runFor(SECOND_NS / 2);
             cluster.await(10 * SECOND_NS, done::isDone);
             stored.values().removeIf(offset -> offset == 0);
@@ -129,14 +145,20 @@ void replaceWorkers() { workers.forEach(GroupWorker::kill); workers.clear();
                 }
                 break;
             } else if (round == 120) {
-                throw new SimViolation("G-04", "the group does not catch up: ends=" + ends + ", processed=" + processed + ", committed=" + stored);
+                throw new SimViolation(
+                        "G-04",
+                        "the group does not catch up: ends=" + ends + ", processed=" + processed + ", committed="
+                                + stored);
             }
         }
         workers.forEach(GroupWorker::kill);
     }
 
     private CompletableFuture<GroupReply> ask(GroupRequest request) {
-        return cluster.clients().get(random.nextInt(cluster.clientCount())).client().group(request);
+        return cluster.clients()
+                .get(random.nextInt(cluster.clientCount()))
+                .client()
+                .group(request);
     }
 
     private void violate(String invariant, String text) {

@@ -145,12 +145,14 @@ final class SimRun {
         if (hasEmbeddedClients) {
             cluster.hosts().enable();
         }
-GroupWorkload groups = new GroupWorkload(cluster, seed);
-if (seed % 10 == 9) { groups.start(); }
+        GroupWorkload groups = new GroupWorkload(cluster, seed);
+        if (seed % 20 == 16 || seed % 20 == 17) {
+            groups.start();
+        }
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
-groups.finish();
+        groups.finish();
         int changes = cluster.oracle().leaderChanges();
         crashGapNs = OneCrash.check(cluster);
         awaitConvergence(cluster);
