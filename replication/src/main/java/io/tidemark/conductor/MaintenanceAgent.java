@@ -2,6 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.controller.TopicConfig;
+import io.tidemark.controller.TopicState;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -216,6 +217,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
+    public void configure(TopicPartition topicPartition, TopicState topic) {
+        configure(topicPartition, TopicLogConfig.overrides(logConfig, topic));
+    }
+
     public void configure(TopicPartition topicPartition, TopicConfig config) {
         store.reconfigure(topicPartition, TopicLogConfig.of(logConfig, config));
     }

@@ -3,7 +3,6 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.LogEnd;
-import io.tidemark.controller.TopicConfig;
 import io.tidemark.controller.TopicState;
 import io.tidemark.fetch.LogEpochs;
 import io.tidemark.log.CorruptLogException;
@@ -53,7 +52,7 @@ final class RoleDriver {
         CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced);
 
         /** Applies the topic's settings without blocking. */
-        void configure(TopicPartition topicPartition, TopicConfig config);
+        void configure(TopicPartition topicPartition, TopicState topic);
 
         /** Saves a copy of the partition's metadata beside its log, in the background. */
         void save(TopicPartition topicPartition, ReplicaMetadata metadata);
@@ -167,7 +166,7 @@ final class RoleDriver {
             }
             onChange.run();
             if (slot.handle != null) {
-                logs.configure(slot.topicPartition(), topic.config());
+                logs.configure(slot.topicPartition(), topic);
                 save(slot);
             }
         }
@@ -351,7 +350,7 @@ final class RoleDriver {
                     opening--;
                     slot.isOpening = false;
                     slot.handle = handle;
-                    logs.configure(name, topicOf(slot).config());
+                    logs.configure(name, topicOf(slot));
                     slot.saved = null;
                     save(slot);
                     if (slot.isRemoved) {

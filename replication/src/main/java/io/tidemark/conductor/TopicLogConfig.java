@@ -1,13 +1,28 @@
 package io.tidemark.conductor;
 
 import io.tidemark.controller.TopicConfig;
+import io.tidemark.controller.TopicState;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import java.time.Duration;
+import java.util.Map;
 
 /** Applies a topic's overrides to the broker's log settings. */
 final class TopicLogConfig {
+    /** The active segment is never compacted, so its size bounds the time that a coordinator needs to load. */
+    private static final int GROUPS_SEGMENT_BYTES_MAX = 16 << 20;
+
     private TopicLogConfig() {}
+
+    /** Returns the topic's overrides, with a lower default segment size for the groups topic. */
+    static TopicConfig overrides(LogConfig defaults, TopicState topic) {
+        TopicConfig config = topic.config();
+        if (!topic.isInternal() || config.number(TopicConfig.SEGMENT_BYTES).isPresent()) {
+            return config;
+        }
+        int bytes = Math.min(defaults.segmentBytes(), GROUPS_SEGMENT_BYTES_MAX);
+        return config.with(Map.of(TopicConfig.SEGMENT_BYTES, Integer.toString(bytes)));
+    }
 
     static LogConfig of(LogConfig defaults, TopicConfig topic) {
         LogConfig.Builder log = defaults.toBuilder();

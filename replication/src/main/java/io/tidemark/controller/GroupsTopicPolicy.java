@@ -16,16 +16,9 @@ import java.util.function.Predicate;
 final class GroupsTopicPolicy {
     static final int REPLICAS = 3;
 
-    /** Small segments bound the load time. The retention values protect the log after a downgrade. */
+    /** The retention values protect the log after a downgrade. */
     static final TopicConfig CONFIG = TopicConfig.DEFAULT.with(Map.of(
-            TopicConfig.CLEANUP_POLICY,
-            "compact",
-            TopicConfig.SEGMENT_BYTES,
-            Integer.toString(16 << 20),
-            TopicConfig.RETENTION_MS,
-            "-1",
-            TopicConfig.RETENTION_BYTES,
-            "-1"));
+            TopicConfig.CLEANUP_POLICY, "compact", TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
 
     private static final List<String> ALTERABLE = List.of(
             AlterTopic.DURABILITY,
