@@ -102,7 +102,7 @@ public final class LogStore implements AutoCloseable {
                 fileSystem, directory, config.checkpointInterval().toNanos(), epochClock, nanoClock);
         this.clock = storeMetadata.clock();
         this.life = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
-        final OpenWriters writers = new OpenWriters(config.writersMax());
+        final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
         this.owner = new StoreOwner(logs, storeMetadata, writers, this::compact);
         final StoreContext context = new StoreContext(owner, cleanup, reserve, clock);

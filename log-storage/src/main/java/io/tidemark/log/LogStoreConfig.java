@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * The configuration of a data directory. Validation reports all invalid settings together. Intervals, {@code
@@ -34,6 +35,9 @@ import java.util.List;
  * @param cleanerMemoryBytes maximum heap for the key map, which exists only while a log is compacted, 1 KiB to 1 GiB;
  *     default a sixteenth of the maximum heap, at most 128 MiB. A key needs its length plus about 30 bytes. More keys
  *     than fit take several passes.
+ * @param activeWritersMax maximum logs that keep their active segment open if they were written in the last 5 minutes,
+ *     {@code writersMax} to {@value #MAPPINGS_MAX}; default 16,384, or {@code writersMax} if that was set. The part
+ *     above {@code writersMax} is used only on Linux, while the process has descriptors and mappings to spare.
  */
 public record LogStoreConfig(
         int mappingsMax,
@@ -44,7 +48,8 @@ public record LogStoreConfig(
         long bytesMax,
         long reserveBytes,
         Duration scrubInterval,
-        long cleanerMemoryBytes) {
+        long cleanerMemoryBytes,
+        int activeWritersMax) {
     /** The reserve follows from the size of the disk. */
     public static final long RESERVE_BY_DISK = -1;
     /** Maximum number of kept mappings. */
@@ -68,6 +73,9 @@ public record LogStoreConfig(
         check(problems, "mappingsMax", mappingsMax, 1, MAPPINGS_MAX);
         check(problems, "indexMemoryBytes", indexMemoryBytes, 0, Long.MAX_VALUE);
         check(problems, "writersMax", writersMax, 1, MAPPINGS_MAX);
+        if (activeWritersMax != writersMax) {
+            check(problems, "activeWritersMax", activeWritersMax, writersMax, MAPPINGS_MAX);
+        }
         check(problems, "checkpointInterval", checkpointInterval, INTERVAL_MAX);
         check(problems, "retentionInterval", retentionInterval, INTERVAL_MAX);
         check(problems, "bytesMax", bytesMax, 0, Long.MAX_VALUE);
@@ -79,7 +87,7 @@ public record LogStoreConfig(
         }
     }
 
-    /** Creates a configuration with the default {@code cleanerMemoryBytes}. */
+    /** Creates a configuration with the default {@code cleanerMemoryBytes} and no writers above {@code writersMax}. */
     public LogStoreConfig(
             int mappingsMax,
             long indexMemoryBytes,
@@ -98,7 +106,8 @@ public record LogStoreConfig(
                 bytesMax,
                 reserveBytes,
                 scrubInterval,
-                CLEANER_MEMORY_DEFAULT);
+                CLEANER_MEMORY_DEFAULT,
+                writersMax);
     }
 
     private static void check(List<String> problems, String name, long value, long least, long greatest) {
@@ -144,6 +153,8 @@ public record LogStoreConfig(
         private long reserveBytes = RESERVE_BY_DISK;
         private Duration scrubInterval = Duration.ofDays(7);
         private long cleanerMemoryBytes = CLEANER_MEMORY_DEFAULT;
+        private OptionalInt activeWritersMax = OptionalInt.empty();
+        private int activeWritersDefault = 16_384;
 
         private Builder() {}
 
@@ -188,6 +199,18 @@ public record LogStoreConfig(
          */
         public Builder writersMax(int count) {
             this.writersMax = count;
+            this.activeWritersDefault = count;
+            return this;
+        }
+
+        /**
+         * Sets the maximum number of recently written logs that keep their active segment open.
+         *
+         * @param count see {@link LogStoreConfig}
+         * @return this
+         */
+        public Builder activeWritersMax(int count) {
+            this.activeWritersMax = OptionalInt.of(count);
             return this;
         }
 
@@ -262,7 +285,8 @@ public record LogStoreConfig(
                     bytesMax,
                     reserveBytes,
                     scrubInterval,
-                    cleanerMemoryBytes);
+                    cleanerMemoryBytes,
+                    activeWritersMax.orElse(activeWritersDefault));
         }
     }
 }

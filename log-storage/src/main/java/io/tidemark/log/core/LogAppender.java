@@ -85,8 +85,7 @@ public final class LogAppender {
             // The write may be partial, so even a full disk fails the log. Recovery truncates it.
             throw state.fail("batches cannot be written", e);
         }
-        state.view().publishEnd(gatheredEnd);
-        state.signal().published();
+        state.publishEnd(gatheredEnd);
         gatheredEnd = Log.NO_OFFSET;
     }
 
@@ -246,8 +245,7 @@ public final class LogAppender {
             }
             writer.publish(lastOffset, length);
             if (!writer.gathers()) {
-                state.view().publishEnd(lastOffset + 1);
-                state.signal().published();
+                state.publishEnd(lastOffset + 1);
                 return;
             }
             gatheredEnd = lastOffset + 1;

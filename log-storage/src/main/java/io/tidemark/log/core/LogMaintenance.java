@@ -6,6 +6,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.segment.SegmentWriter;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,11 @@ public final class LogMaintenance {
         try {
             retention.observe(nowMs);
             state.removal().resume();
-            return flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
+            final int work = flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
+            if (work > 0 || retention.hasScheduled() || hasFlushPolicy()) {
+                state.changed().set();
+            }
+            return work;
         } catch (final IOException | StorageException e) {
             if (!NoDescriptorException.explains(e)) {
                 throw e;
@@ -67,6 +72,17 @@ public final class LogMaintenance {
             retryAtMs = nowMs + DESCRIPTOR_RETRY_MS;
             return 0;
         }
+    }
+
+    /** Such a log is checked in every cycle, so that no flush is late. */
+    private boolean hasFlushPolicy() {
+        final LogConfig config = state.config();
+        return config.flushRecords() != LogConfig.UNLIMITED
+                || !config.flushInterval().equals(LogConfig.FOREVER);
+    }
+
+    public MaintenanceFlag flag() {
+        return state.changed();
     }
 
     public void fail(Throwable cause) {
@@ -185,9 +201,20 @@ public final class LogMaintenance {
         return state.writer() != null;
     }
 
+    /** Returns the direct memory that parking would release. */
+    public int writerBufferBytes() {
+        final SegmentWriter writer = state.writer();
+        return writer == null ? 0 : writer.bufferBytes();
+    }
+
     /** Store time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
     public long changedMs() {
         return retention.changedMs();
+    }
+
+    /** Also true for an append that maintenance has not observed yet. */
+    public boolean isWrittenSince(long timeMs) {
+        return retention.changedMs() > timeMs || retention.hasUnobservedAppend();
     }
 
     /** Thread-safe. */

@@ -89,6 +89,10 @@ public final class LogRetention {
         return changedMs;
     }
 
+    boolean hasUnobservedAppend() {
+        return state.view().endOffset() != seenEnd;
+    }
+
     private void begin(long base, long end, long nowMs) {
         activeBase = base;
         seenEnd = end;
@@ -246,6 +250,11 @@ public final class LogRetention {
         }
         scheduled.updateAndGet(
                 known -> known != null && known.isCurrent() && known.startOffset() >= offset ? known : change);
+        state.changed().set();
+    }
+
+    boolean hasScheduled() {
+        return scheduled.get() != null;
     }
 
     /** Returns the scheduled log start if it can be applied now, after flushing the records below it. */

@@ -48,6 +48,7 @@ public final class LogState {
 
     private final StoreContext host;
     private final LogSignal signal = new LogSignal();
+    private final MaintenanceFlag changed = new MaintenanceFlag();
     private final SegmentRemoval removal = new SegmentRemoval(this);
     /** Outcomes of Kafka transactions, loaded on demand. */
     private final TransactionMarkers transactions = new TransactionMarkers();
@@ -144,6 +145,7 @@ public final class LogState {
                 : new StorageException(text, cause);
         if (failure == null) {
             failure = error;
+            changed.set();
             callbacks().failed();
         }
         return error;
@@ -208,6 +210,7 @@ public final class LogState {
     void changeEpochs(UnaryOperator<LeaderEpochs> change) {
         synchronized (viewLock) {
             epochs = change.apply(epochs);
+            changed.set();
         }
     }
 
@@ -259,6 +262,17 @@ public final class LogState {
         return signal;
     }
 
+    MaintenanceFlag changed() {
+        return changed;
+    }
+
+    /** Shows appended records to readers and to maintenance. */
+    void publishEnd(long endOffset) {
+        view.publishEnd(endOffset);
+        signal.published();
+        changed.set();
+    }
+
     public TransactionMarkers transactions() {
         return transactions;
     }
@@ -290,6 +304,7 @@ public final class LogState {
 
     void setWriter(@Nullable SegmentWriter writer) {
         this.writer = writer;
+        changed.set();
     }
 
     public long flushedOffset() {
@@ -330,6 +345,7 @@ public final class LogState {
 
     void setParked(boolean parked) {
         this.parked = parked;
+        changed.set();
     }
 
     public @Nullable Throwable failure() {
@@ -382,6 +398,7 @@ public final class LogState {
 
     public void setPendingSnapshot(@Nullable ProducerSnapshot snapshot) {
         pendingSnapshot.set(snapshot);
+        changed.set();
     }
 
     public @Nullable ProducerSnapshot takePendingSnapshot() {
@@ -392,6 +409,7 @@ public final class LogState {
     void roll(Segment active) {
         synchronized (viewLock) {
             view = view.rolled(active);
+            changed.set();
         }
     }
 
@@ -399,6 +417,7 @@ public final class LogState {
     void replaceView(LogView truncated) {
         synchronized (viewLock) {
             view = truncated;
+            changed.set();
         }
     }
 
@@ -408,6 +427,7 @@ public final class LogState {
             final LogView before = view;
             view = before.startingAt(dropped, startOffset);
             epochs = epochs.startingAt(startOffset);
+            changed.set();
             return before;
         }
     }
@@ -416,6 +436,7 @@ public final class LogState {
     void replaceSegments(int count, Segment cleaned) {
         synchronized (viewLock) {
             view = view.compacted(count, cleaned);
+            changed.set();
         }
     }
 
@@ -433,6 +454,7 @@ public final class LogState {
                 .indexIntervalBytes(before.indexIntervalBytes())
                 .timestampDifferenceMax(before.timestampDifferenceMax())
                 .build();
+        changed.set();
     }
 
     /** See {@link Log#limitTombstoneRemoval}. */

@@ -170,4 +170,13 @@ public interface FileSystem {
     default boolean isCopyOnWrite(Path directory) {
         return false;
     }
+
+    /**
+     * Returns how many more files the process can keep open and mapped while leaving enough for its other work.
+     *
+     * @return a negative number if that many should be closed; {@link Integer#MIN_VALUE}, the default, if unknown
+     */
+    default int spareMappedFiles() {
+        return Integer.MIN_VALUE;
+    }
 }

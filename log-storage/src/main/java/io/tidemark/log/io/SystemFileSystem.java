@@ -13,8 +13,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +26,7 @@ public final class SystemFileSystem implements FileSystem {
             Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
     private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
-    private static final Pattern OPEN_FILES = Pattern.compile("Max open files +([0-9]{1,18}) ");
+    private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     /** Creates an instance. */
@@ -55,9 +53,12 @@ public final class SystemFileSystem implements FileSystem {
      * @return the soft limit, or {@link Long#MAX_VALUE} if there is none or it is unknown
      */
     public static long openFilesMax() {
-        final String limits = textOf(Path.of("/proc/self/limits"));
-        final Matcher limit = OPEN_FILES.matcher(limits == null ? "" : limits);
-        return limit.find() ? Long.parseLong(limit.group(1)) : Long.MAX_VALUE;
+        return LIMITS.openFilesMax();
+    }
+
+    @Override
+    public int spareMappedFiles() {
+        return LIMITS.spareMappedFiles();
     }
 
     @Override

@@ -47,6 +47,11 @@ final class ChannelWriter {
         stagedBuffer.putInt(at + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
     }
 
+    /** Any thread may call this, and may get an earlier value. */
+    int bufferBytes() {
+        return stagedBuffer.capacity();
+    }
+
     long maxTimestamp(int at) {
         return BatchDescriptor.maxTimestamp(stagedBuffer, at);
     }

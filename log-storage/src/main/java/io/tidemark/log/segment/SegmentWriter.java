@@ -64,6 +64,9 @@ public final class SegmentWriter {
     private final MappedFile mapping;
     private final UnsafeBuffer buffer;
     private final int capacity;
+    /** Extents grow with the bytes written since this size, so reopening a large segment preallocates little. */
+    private final int initialSize;
+
     private final boolean isCopyOnWrite;
     private final Settings settings;
     private final IndexBuilder index;
@@ -113,12 +116,17 @@ public final class SegmentWriter {
         mapping = file.map(capacity, true);
         buffer = mapping.buffer();
         allocated = size;
+        initialSize = size;
         // Taken over by the segment, which keeps it until it is rolled, truncated or closed.
         segment.pin(mapping);
     }
 
     public Segment segment() {
         return segment;
+    }
+
+    public int bufferBytes() {
+        return channel.bufferBytes();
     }
 
     public boolean isEmptyAndSmallerThan(int sizeInBytes) {
@@ -174,10 +182,10 @@ public final class SegmentWriter {
                 || !isFilling
                 || used == 0
                 || from >= capacity
-                || from - used >= Math.min(settings.extentMax(), from / 2)) {
+                || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)) {
             return 0;
         }
-        final long extent = Math.max(settings.extentMin(), Math.min(settings.extentMax(), from));
+        final long extent = Math.max(settings.extentMin(), Math.min(settings.extentMax(), from - initialSize));
         final int to = (int) Math.min(capacity, roundedUp(from + extent));
         if (!settings.reserve().tryTake(to - (long) from)) {
             // Not an error: there is still room, and an append requests a smaller extent.

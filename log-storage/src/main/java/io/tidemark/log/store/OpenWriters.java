@@ -1,8 +1,10 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.io.FileSystem;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -13,29 +15,67 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Limits the number of mapped active segments by parking the least recently written. Maintenance enforces the limit, so
  * it can be exceeded briefly. An owner thread completes pending requests before it opens another writer.
+ *
+ * <p>Parking and reopening cost an fsync and a mapping, far more than an append. Recently written logs may therefore
+ * exceed {@code writersMax} while the process has resources to spare.
  */
 public final class OpenWriters {
     private static final int AT_ONCE_MAX = 256;
+    private static final long IDLE_MS = 5 * 60_000;
+    /** The JVM's default limit on direct memory is the maximum heap. */
+    private static final long BUFFER_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
 
     private final int writersMax;
+    private final int activeWritersMax;
+    private final FileSystem fileSystem;
     private final Set<Log> due = ConcurrentHashMap.newKeySet();
+    private volatile boolean mayExceedLimit;
 
-    public OpenWriters(int writersMax) {
-        this.writersMax = writersMax;
+    public OpenWriters(LogStoreConfig config, FileSystem fileSystem) {
+        this.writersMax = config.writersMax();
+        this.activeWritersMax = config.activeWritersMax();
+        this.fileSystem = fileSystem;
+    }
+
+    /** Whether a writer was opened since the last {@link #park}, or that call found too many. */
+    boolean mayExceedLimit() {
+        return mayExceedLimit;
+    }
+
+    private int excess(List<Log> logs, boolean isDiskLow, long nowMs) {
+        if (logs.size() <= writersMax) {
+            return 0;
+        }
+        int count = 0;
+        int active = 0;
+        long bufferBytes = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            final LogMaintenance log = LogMaintenance.of(logs.get(i));
+            if (log.hasWriter()) {
+                count++;
+                bufferBytes += log.writerBufferBytes();
+                if (bufferBytes <= BUFFER_BYTES_MAX && log.isWrittenSince(nowMs - IDLE_MS)) {
+                    active++;
+                }
+            }
+        }
+        // Parking also frees preallocated disk space.
+        if (active <= writersMax || isDiskLow) {
+            return count - writersMax;
+        }
+        final long allowed = Math.min(Math.min(active, activeWritersMax), (long) count + fileSystem.spareMappedFiles());
+        return count - (int) Math.max(writersMax, allowed);
     }
 
     /** Parks the writers above the limit. Maintenance thread only; blocks on fsync. */
-    int park(List<Log> logs) {
-        int count = 0;
-        for (int i = 0; i < logs.size(); i++) {
-            if (LogMaintenance.of(logs.get(i)).hasWriter()) {
-                count++;
-            }
-        }
-        if (count <= writersMax) {
+    int park(List<Log> logs, boolean isDiskLow, long nowMs) {
+        mayExceedLimit = false;
+        final int excess = excess(logs, isDiskLow, nowMs);
+        if (excess <= 0) {
             return 0;
         }
-        final List<Log> open = new ArrayList<>(count);
+        mayExceedLimit = true;
+        final List<Log> open = new ArrayList<>();
         for (final Log log : logs) {
             if (LogMaintenance.of(log).hasWriter() && !log.isFailed() && !log.hasOwnerWork()) {
                 open.add(log);
@@ -43,7 +83,7 @@ public final class OpenWriters {
         }
         open.sort(Comparator.comparingLong(log -> LogMaintenance.of(log).changedMs()));
         int work = 0;
-        final int asked = Math.min(open.size(), Math.min(AT_ONCE_MAX, count - writersMax));
+        final int asked = Math.min(open.size(), Math.min(AT_ONCE_MAX, excess));
         for (int i = 0; i < asked; i++) {
             try {
                 work += LogMaintenance.of(open.get(i)).park();
@@ -58,8 +98,9 @@ public final class OpenWriters {
         due.add(log);
     }
 
-    /** Does what is due for logs that the caller owns. */
+    /** Does what is due for logs that the caller owns, before it opens a writer. */
     void doDueWork() {
+        mayExceedLimit = true;
         for (final Iterator<Log> all = due.iterator(); all.hasNext(); ) {
             final Log log = all.next();
             final boolean isOurs = log.hasOwnerWork() && LogMaintenance.of(log).isOwnedByCaller();

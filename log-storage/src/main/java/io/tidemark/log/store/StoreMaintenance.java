@@ -20,6 +20,7 @@ public final class StoreMaintenance {
     private final StoreMetadata storeMetadata;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
+    private final ChangedLogs changed = new ChangedLogs();
     private final Path directory;
     private long nextWarningMs = Long.MIN_VALUE;
 
@@ -31,6 +32,7 @@ public final class StoreMaintenance {
             LogRemoval removal,
             StoreScrubber scrubber) {
         this.context = context;
+
         this.writers = writers;
         this.retention = retention;
         this.storeMetadata = storeMetadata;
@@ -41,7 +43,9 @@ public final class StoreMaintenance {
 
     /** Runs a cycle. A log whose disk fails is failed, the others continue. */
     public int run(OpenLogs open, long nowMs) {
-        final List<Log> logs = open.all();
+        final List<Log> all = open.all();
+        final List<Log> logs = changed.select(all, nowMs);
+        final boolean checksAll = logs.size() == all.size();
         int work = 0;
         for (int i = 0; i < logs.size(); i++) {
             final Log log = logs.get(i);
@@ -57,14 +61,18 @@ public final class StoreMaintenance {
                 }
             }
         }
-        work += writers.park(logs);
+        if (checksAll || writers.mayExceedLimit()) {
+            work += writers.park(all, context.reserve().isLow(), nowMs);
+        }
         if (context.reserve().isLow()) {
             context.reserve().refresh();
         }
         try {
-            work += retention.run(logs, nowMs);
+            work += retention.run(all, logs, nowMs);
             work += context.cleanup().run(directory);
-            work += storeMetadata.offsets().writeRecoveryPoints(open);
+            if (checksAll) {
+                work += storeMetadata.offsets().writeRecoveryPoints(open);
+            }
             storeMetadata.checkpointClock();
         } catch (final NoDescriptorException e) {
             // Retried in a later cycle. Not logged, because initializing a logger opens files.
@@ -77,7 +85,7 @@ public final class StoreMaintenance {
             storeMetadata.markUnclean();
             warn(e, nowMs);
         }
-        return work + removal.run() + scrubber.run(logs, nowMs);
+        return work + removal.run() + scrubber.run(all, nowMs);
     }
 
     private void warn(IOException cause, long nowMs) {

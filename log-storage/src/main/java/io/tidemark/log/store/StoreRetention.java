@@ -40,8 +40,8 @@ public final class StoreRetention {
         this.lastMs = nowMs - intervalMs;
     }
 
-    public int run(List<Log> open, long nowMs) throws IOException {
-        final int work = scheduled.run(open, nowMs);
+    public int run(List<Log> open, List<Log> changed, long nowMs) throws IOException {
+        final int work = scheduled.run(changed, nowMs);
         if (nowMs - lastMs < intervalMs) {
             return work;
         }

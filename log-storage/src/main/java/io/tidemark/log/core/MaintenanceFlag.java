@@ -1,0 +1,27 @@
+package io.tidemark.log.core;
+
+/**
+ * Tells maintenance that a log has changed. Thread-safe. An append pays for one load and no fence, so one that races
+ * with {@link #clear} can go unnoticed until maintenance next checks all logs.
+ */
+public final class MaintenanceFlag {
+    private volatile boolean isSet = true;
+
+    MaintenanceFlag() {}
+
+    /** Call after the change. */
+    void set() {
+        if (!isSet) {
+            isSet = true;
+        }
+    }
+
+    /** Returns whether the flag was set. Call before reading the log's state. */
+    public boolean clear() {
+        if (!isSet) {
+            return false;
+        }
+        isSet = false;
+        return true;
+    }
+}

@@ -1,0 +1,42 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.core.MaintenanceFlag;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Selects the logs for a maintenance cycle. Checking an idle log takes many cache misses, so a large store checks all
+ * logs only once a second, and otherwise those that changed. Maintenance thread only.
+ */
+final class ChangedLogs {
+    private static final int SMALL_STORE_LOGS = 64;
+    private static final long INTERVAL_MS = 1_000;
+
+    private final List<Log> selected = new ArrayList<>();
+    private final List<MaintenanceFlag> flags = new ArrayList<>();
+    private List<Log> known = List.of();
+    private long allDueMs = Long.MIN_VALUE;
+
+    /** Takes the cached list of {@link OpenLogs}. The result is valid until the next call. */
+    @SuppressWarnings("ReferenceEquality")
+    List<Log> select(List<Log> logs, long nowMs) {
+        if (logs != known) {
+            known = logs;
+            flags.clear();
+            logs.forEach(log -> flags.add(LogMaintenance.of(log).flag()));
+        }
+        selected.clear();
+        if (logs.size() <= SMALL_STORE_LOGS || nowMs >= allDueMs) {
+            allDueMs = nowMs + INTERVAL_MS;
+            return logs;
+        }
+        for (int i = 0; i < flags.size(); i++) {
+            if (flags.get(i).clear()) {
+                selected.add(logs.get(i));
+            }
+        }
+        return selected;
+    }
+}
