@@ -19,11 +19,13 @@ public final class LogFlusher {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     private final LogState state;
+    private final GroupCommit group;
     private long unforcedSinceMs = UNKNOWN;
     private long derivedDueMs = UNKNOWN;
 
     public LogFlusher(LogState state) {
         this.state = state;
+        this.group = new GroupCommit(state);
     }
 
     /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
@@ -33,29 +35,31 @@ public final class LogFlusher {
             throw new IllegalArgumentException("offset to flush is above the log's end: log=" + state.partition()
                     + ", upToOffset=" + upToOffset + ", logEndOffset=" + end + "; flush what was appended");
         }
-        if (upToOffset <= state.flushedOffset()) {
+        flushInGroup(upToOffset);
+    }
+
+    /** Flushes the records appended before the call, except those that a concurrent truncation removes. */
+    public void flush() {
+        flushInGroup(state.view().endOffset());
+    }
+
+    private void flushInGroup(long upToOffset) {
+        if (upToOffset <= state.flushedOffset() || !group.join(upToOffset)) {
             state.requireWritable();
             return;
         }
+        try {
+            flushAsLeader(upToOffset);
+        } finally {
+            group.finish();
+        }
+    }
+
+    private void flushAsLeader(long upToOffset) {
         synchronized (state.flushLock()) {
             state.requireWritable();
             try {
                 forceUpTo(upToOffset);
-            } catch (final NoDescriptorException e) {
-                throw state.noDescriptor("log was not flushed", e);
-
-            } catch (final IOException | InternalError e) {
-                throw state.fail("log cannot be flushed to disk", e);
-            }
-        }
-    }
-
-    /** Flushes to the log end, which is read under the lock to exclude truncation. */
-    public void flush() {
-        synchronized (state.flushLock()) {
-            state.requireWritable();
-            try {
-                forceUpTo(state.view().endOffset());
             } catch (final NoDescriptorException e) {
                 throw state.noDescriptor("log was not flushed", e);
 
