@@ -12,6 +12,7 @@ import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
+import io.tidemark.log.segment.PooledBuffer;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.segment.UnsupportedBatch;
@@ -233,8 +234,9 @@ public final class LogRecovery {
         final IndexBuilder builder = new IndexBuilder(logDir, segment.baseOffset);
         segment.index = builder.index();
         segment.times = builder.times();
-        try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ)) {
-            final BatchScanner scanner = new BatchScanner(file, 0, segment.size, true);
+        try (FileHandle file = fileSystem.open(segment.path, OpenMode.READ);
+                PooledBuffer window = PooledBuffer.acquire()) {
+            final BatchScanner scanner = new BatchScanner(file, 0, segment.size, true, window.bytes());
             String problem = null;
             while (problem == null && scanner.next()) {
                 if (scanner.baseOffset() >= nextBase) {

@@ -21,9 +21,16 @@ public final class BatchScanner {
     private final FileHandle file;
     private final long limit;
     private final boolean checksums;
-    private final byte[] window;
-    private final UnsafeBuffer buffer;
+    private final ByteBuffer window;
+    private final UnsafeBuffer windowBuffer;
+    /** The header of a batch that extends beyond the window. */
+    private final UnsafeBuffer savedHeader = new UnsafeBuffer(new byte[BatchDescriptor.HEADER_LENGTH]);
+
     private final CRC32C crc = new CRC32C();
+    /** Holds the current header at {@code headerAt}. */
+    private UnsafeBuffer header;
+
+    private int headerAt;
     private long windowStart;
     private int windowLength;
     private long position;
@@ -32,7 +39,7 @@ public final class BatchScanner {
 
     /** Creates an instance. */
     public BatchScanner(FileHandle file, long from, long limit, boolean checksums) {
-        this(file, from, limit, checksums, new byte[WINDOW]);
+        this(file, from, limit, checksums, ByteBuffer.allocate(WINDOW));
     }
 
     /**
@@ -40,13 +47,14 @@ public final class BatchScanner {
      *
      * @param window holds a header at least, and belongs to the scanner as long as it is used
      */
-    BatchScanner(FileHandle file, long from, long limit, boolean checksums, byte[] window) {
+    public BatchScanner(FileHandle file, long from, long limit, boolean checksums, ByteBuffer window) {
         this.file = file;
         this.position = from;
         this.limit = limit;
         this.checksums = checksums;
         this.window = window;
-        this.buffer = new UnsafeBuffer(window);
+        this.windowBuffer = new UnsafeBuffer(window);
+        this.header = windowBuffer;
     }
 
     /**
@@ -66,20 +74,17 @@ public final class BatchScanner {
             defect = BatchDefect.SHORT_HEADER;
             return false;
         }
-        defect = BatchValidator.checkHeader(buffer, at(), (int) Math.min(left, Integer.MAX_VALUE), Integer.MAX_VALUE);
+        defect = BatchValidator.checkHeader(
+                header, headerAt, (int) Math.min(left, Integer.MAX_VALUE), Integer.MAX_VALUE);
         if (defect == BatchDefect.NONE) {
-            defect = BatchValidator.checkPlace(buffer, at());
+            defect = BatchValidator.checkPlace(header, headerAt);
         }
         if (defect != BatchDefect.NONE) {
             return false;
         }
-        final long batchSize = BatchDescriptor.sizeInBytes(buffer, at());
+        final long batchSize = BatchDescriptor.sizeInBytes(header, headerAt);
         if (checksums && !matches(batchSize)) {
             defect = BatchDefect.BAD_CRC;
-            return false;
-        }
-        if (!load(BatchDescriptor.HEADER_LENGTH)) {
-            defect = BatchDefect.SHORT_HEADER;
             return false;
         }
         size = batchSize;
@@ -87,10 +92,15 @@ public final class BatchScanner {
     }
 
     private boolean matches(long batchSize) throws IOException {
-        final int stored = buffer.getInt(at() + BatchDescriptor.CRC, BIG_ENDIAN);
+        final int stored = header.getInt(headerAt + BatchDescriptor.CRC, BIG_ENDIAN);
         crc.reset();
         long from = position + BatchDescriptor.ATTRIBUTES;
         final long end = position + batchSize;
+        if (end > windowStart + windowLength) {
+            savedHeader.putBytes(0, windowBuffer, headerAt, BatchDescriptor.HEADER_LENGTH);
+            header = savedHeader;
+            headerAt = 0;
+        }
         while (from < end) {
             if (from < windowStart || from >= windowStart + windowLength) {
                 fill(from);
@@ -100,7 +110,7 @@ public final class BatchScanner {
             }
             final int start = (int) (from - windowStart);
             final int n = (int) Math.min(end - from, windowLength - start);
-            crc.update(window, start, n);
+            crc.update(window.limit(start + n).position(start));
             from += n;
         }
         return (int) crc.getValue() == stored;
@@ -110,16 +120,14 @@ public final class BatchScanner {
         if (position < windowStart || position + bytes > windowStart + windowLength) {
             fill(position);
         }
-        return windowLength - at() >= bytes;
+        header = windowBuffer;
+        headerAt = (int) (position - windowStart);
+        return windowLength - headerAt >= bytes;
     }
 
     private void fill(long from) throws IOException {
         windowStart = from;
-        windowLength = file.read(ByteBuffer.wrap(window, 0, (int) Math.min(window.length, limit - from)), from);
-    }
-
-    private int at() {
-        return (int) (position - windowStart);
+        windowLength = file.read(window.clear().limit((int) Math.min(window.capacity(), limit - from)), from);
     }
 
     public BatchDefect defect() {
@@ -128,7 +136,7 @@ public final class BatchScanner {
 
     /** Describes why {@link #next()} returned false. Must be called before any other method. */
     public String problem() {
-        return defect.textAt(buffer, at(), (int) Math.min(limit - position, Integer.MAX_VALUE));
+        return defect.textAt(header, headerAt, (int) Math.min(limit - position, Integer.MAX_VALUE));
     }
 
     /** Where the current batch begins; after {@code next()} returned false, where the good batches end. */
@@ -141,7 +149,7 @@ public final class BatchScanner {
     }
 
     public long baseOffset() {
-        return BatchDescriptor.baseOffset(buffer, at());
+        return BatchDescriptor.baseOffset(header, headerAt);
     }
 
     /**
@@ -150,19 +158,19 @@ public final class BatchScanner {
      * @return an offset, inclusive
      */
     public long lastOffset() {
-        return BatchDescriptor.lastOffset(buffer, at());
+        return BatchDescriptor.lastOffset(header, headerAt);
     }
 
     public long maxTimestamp() {
-        return BatchDescriptor.maxTimestamp(buffer, at());
+        return BatchDescriptor.maxTimestamp(header, headerAt);
     }
 
     public int storedChecksum() {
-        return buffer.getInt(at() + BatchDescriptor.CRC, BIG_ENDIAN);
+        return header.getInt(headerAt + BatchDescriptor.CRC, BIG_ENDIAN);
     }
 
     public int leaderEpoch() {
-        return BatchDescriptor.leaderEpoch(buffer, at());
+        return BatchDescriptor.leaderEpoch(header, headerAt);
     }
 
     /**
@@ -178,7 +186,7 @@ public final class BatchScanner {
                 return true;
             }
             for (int i = 0; i < windowLength; i++) {
-                if (window[i] != 0) {
+                if (windowBuffer.getByte(i) != 0) {
                     return false;
                 }
             }

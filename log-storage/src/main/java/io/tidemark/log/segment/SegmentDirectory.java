@@ -167,7 +167,7 @@ public record SegmentDirectory(
         final long last = index.floorByPosition(size - 1L);
         final int from = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
         try (FileHandle file = fileSystem.open(segment.path(), OpenMode.READ)) {
-            final BatchScanner scanner = new BatchScanner(file, from, size, false, chunk);
+            final BatchScanner scanner = new BatchScanner(file, from, size, false, ByteBuffer.wrap(chunk));
             while (scanner.next()) {
                 if (scanner.position() + scanner.sizeInBytes() == size) {
                     return new SegmentSummary(

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  * reports a failed write only to files that were open when it failed. Thread-safe; the monitor guards the handle.
  */
 final class SegmentFile {
-    private static final int CHUNK_BYTES = 1 << 16;
-
     private final FileSystem fileSystem;
     private final Path path;
     private @Nullable FileHandle handle;
@@ -63,15 +61,16 @@ final class SegmentFile {
     /** Makes the content durable. Under the log's flush lock. */
     void force() throws IOException {
         if (doubtFrom < doubtTo) {
-            storeAgain();
+            try (PooledBuffer chunk = PooledBuffer.acquire()) {
+                storeAgain(chunk.bytes());
+            }
         }
         open().force();
     }
 
     /** The same bytes, in place: readers and leases see no difference. */
-    private void storeAgain() throws IOException {
+    private void storeAgain(ByteBuffer chunk) throws IOException {
         final FileHandle file = open();
-        final ByteBuffer chunk = ByteBuffer.allocate(Math.min(CHUNK_BYTES, doubtTo - doubtFrom));
         int at = doubtFrom;
         while (at < doubtTo) {
             chunk.clear().limit(Math.min(chunk.capacity(), doubtTo - at));
