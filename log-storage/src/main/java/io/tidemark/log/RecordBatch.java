@@ -48,7 +48,10 @@ public final class RecordBatch {
             throw new InvalidBatchException("invalid record batch: " + defect.textAt(buffer, index, length) + ", index="
                     + index + ", length=" + length + "; pass whole batches");
         }
-        this.buffer = buffer;
+        if (this.buffer != buffer) {
+            // Storing a reference costs a GC barrier.
+            this.buffer = buffer;
+        }
         this.index = index;
         this.size = (int) BatchDescriptor.sizeInBytes(buffer, index);
         return this;
@@ -140,9 +143,7 @@ public final class RecordBatch {
     /** Returns the sequence of the last record, or -1 if there is none. Sequences wrap to 0 on overflow. */
     public int lastSequence() {
         final int first = baseSequence();
-        return first < 0
-                ? -1
-                : (first + buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN)) & Integer.MAX_VALUE;
+        return first < 0 ? -1 : (first + lastOffsetDelta()) & Integer.MAX_VALUE;
     }
 
     /** Returns the first record's timestamp as set by the producer, in milliseconds since the Unix epoch. */
@@ -226,6 +227,10 @@ public final class RecordBatch {
         }
     }
 
+    int lastOffsetDelta() {
+        return buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN);
+    }
+
     private int storedChecksum() {
         return buffer.getInt(index + BatchDescriptor.CRC, BIG_ENDIAN);
     }
@@ -239,12 +244,13 @@ public final class RecordBatch {
      * @throws InvalidBatchException if the records cannot be decompressed
      */
     public RecordCursor records() {
-        if (!isCompressed()) {
-            return cursor.wrap(this, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
+        final int attributes = attributes();
+        if ((attributes & BatchDescriptor.COMPRESSION_MASK) == 0) {
+            return cursor.wrap(this, attributes, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
         }
         final Decompressor opener = decompressor();
         final int length = opener.open(buffer, index, size);
-        return cursor.wrap(this, opener.buffer(), 0, length);
+        return cursor.wrap(this, attributes, opener.buffer(), 0, length);
     }
 
     /**

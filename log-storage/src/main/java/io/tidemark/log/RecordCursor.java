@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import io.tidemark.log.format.BatchDefect;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordFields;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -27,11 +28,14 @@ public final class RecordCursor {
     RecordCursor() {}
 
     /** Positions the cursor before the first record. */
-    RecordCursor wrap(RecordBatch batch, DirectBuffer records, int from, int to) {
-        buffer = records;
+    RecordCursor wrap(RecordBatch batch, int attributes, DirectBuffer records, int from, int to) {
+        if (buffer != records) {
+            // Storing a reference costs a GC barrier.
+            buffer = records;
+        }
         baseOffset = batch.baseOffset();
-        lastDelta = (int) (batch.lastOffset() - baseOffset);
-        isAppendTime = batch.timestampType() == TimestampType.APPEND_TIME;
+        lastDelta = batch.lastOffsetDelta();
+        isAppendTime = (attributes & BatchDescriptor.TIMESTAMP_TYPE_MASK) != 0;
         baseTimestamp = isAppendTime ? batch.maxTimestamp() : batch.baseTimestamp();
         recordCount = batch.recordCount();
         limit = to;

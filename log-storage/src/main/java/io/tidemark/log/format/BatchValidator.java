@@ -47,12 +47,12 @@ public final class BatchValidator {
 
     private static BatchDefect checkProducer(DirectBuffer buffer, int index) {
         final long producerId = buffer.getLong(index + BatchDescriptor.PRODUCER_ID, BIG_ENDIAN);
-        final short producerEpoch = buffer.getShort(index + BatchDescriptor.PRODUCER_EPOCH, BIG_ENDIAN);
-        final int sequence = buffer.getInt(index + BatchDescriptor.BASE_SEQUENCE, BIG_ENDIAN);
         if (producerId == -1) {
             // Kafka ignores epoch and sequence without a producer id. KafkaJS and Sarama write 0 there.
             return BatchDefect.NONE;
         }
+        final short producerEpoch = buffer.getShort(index + BatchDescriptor.PRODUCER_EPOCH, BIG_ENDIAN);
+        final int sequence = buffer.getInt(index + BatchDescriptor.BASE_SEQUENCE, BIG_ENDIAN);
         // A control batch has a producer and an epoch, but no sequence.
         return producerId >= 0 && producerEpoch >= 0 && sequence >= -1 ? BatchDefect.NONE : BatchDefect.BAD_PRODUCER;
     }

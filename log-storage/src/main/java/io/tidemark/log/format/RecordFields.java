@@ -1,5 +1,7 @@
 package io.tidemark.log.format;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
 import org.agrona.DirectBuffer;
 
 /**
@@ -14,6 +16,7 @@ public final class RecordFields {
     private static final int BAD_VALUE = -5;
     private static final int BAD_HEADERS = -6;
     private static final int LEFT_OVER = -7;
+    private static final int UNCOMMON = -8;
 
     private int number;
     private long timestampDelta;
@@ -51,6 +54,69 @@ public final class RecordFields {
      * @return the first index after the record, or a negative number for {@link #defectOf}
      */
     public int read(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax) {
+        final int end = limit - index < Long.BYTES ? UNCOMMON : readCommon(buffer, index, limit);
+        return end != UNCOMMON && offsetDelta >= deltaMin && offsetDelta <= deltaMax
+                ? end
+                : readAny(buffer, index, limit, deltaMin, deltaMax);
+    }
+
+    /**
+     * Reads a record without headers whose varints are short, in three buffer accesses instead of one per byte.
+     * Returns {@link #UNCOMMON} for any other bytes, valid or not.
+     */
+    private int readCommon(DirectBuffer buffer, int index, int limit) {
+        long word = buffer.getLong(index, LITTLE_ENDIAN);
+        final int length = shortVarint(word);
+        final int lengthBytes = shortVarintBytes(word);
+        // Also skips the attributes.
+        word >>>= Byte.SIZE * (lengthBytes + 1);
+        final int timestamp = shortVarint(word);
+        final int timestampBytes = shortVarintBytes(word);
+        word >>>= Byte.SIZE * timestampBytes;
+        final int offset = shortVarint(word);
+        final int offsetBytes = shortVarintBytes(word);
+        final int key = (byte) (word >>> (Byte.SIZE * offsetBytes));
+        // Positions are relative to the record, so that they cannot overflow.
+        final int size = lengthBytes + decode(length);
+        final int keyAt = lengthBytes + timestampBytes + offsetBytes + 2;
+        final int valueLengthAt = keyAt + (key >> 1);
+        if ((length | timestamp | offset | key) < 0 || size > limit - index || valueLengthAt + Short.BYTES > size) {
+            return UNCOMMON;
+        }
+        timestampDelta = decode(timestamp);
+        offsetDelta = decode(offset);
+        keyOffset = index + keyAt;
+        keyLength = decode(key);
+        return keyLength < -1 ? UNCOMMON : readCommonValue(buffer, index + valueLengthAt, index + size);
+    }
+
+    private int readCommonValue(DirectBuffer buffer, int index, int end) {
+        final long word = buffer.getShort(index, LITTLE_ENDIAN);
+        final int value = shortVarint(word);
+        valueOffset = index + shortVarintBytes(word);
+        valueLength = decode(value);
+        headersOffset = end;
+        headersCount = 0;
+        final boolean fits = value >= 0 && valueLength >= -1 && value >> 1 == end - 1 - valueOffset;
+        return fits && buffer.getByte(end - 1) == 0 ? end : UNCOMMON;
+    }
+
+    /** Returns the zig-zag value in the low bytes of a word, or a negative number if it takes more than two. */
+    private static int shortVarint(long word) {
+        final int first = (byte) word;
+        return first >= 0 ? first : (first & 0x7f) | ((byte) (word >> Byte.SIZE) << 7);
+    }
+
+    private static int shortVarintBytes(long word) {
+        return (byte) word >= 0 ? 1 : 2;
+    }
+
+    private static int decode(int zigZag) {
+        return (zigZag >>> 1) ^ -(zigZag & 1);
+    }
+
+    /** Like {@link #read}, without the fast path. */
+    int readAny(DirectBuffer buffer, int index, int limit, int deltaMin, int deltaMax) {
         final int start = readNumber(buffer, index, limit);
         if (start < 0 || number < 1 || number > limit - start) {
             return BAD_LENGTH;
@@ -92,14 +158,14 @@ public final class RecordFields {
         if (index < limit) {
             final int first = buffer.getByte(index);
             if (first >= 0) {
-                number = (first >>> 1) ^ -(first & 1);
+                number = decode(first);
                 return index + 1;
             }
             if (index + 1 < limit) {
                 final int second = buffer.getByte(index + 1);
                 if (second >= 0) {
                     final int raw = (first & 0x7f) | (second << 7);
-                    number = (raw >>> 1) ^ -(raw & 1);
+                    number = decode(raw);
                     return index + 2;
                 }
             }
@@ -120,7 +186,7 @@ public final class RecordFields {
         if (index < limit) {
             final int first = buffer.getByte(index);
             if (first >= 0) {
-                final int delta = (first >>> 1) ^ -(first & 1);
+                final int delta = decode(first);
                 timestampDelta = delta;
                 return index + 1;
             }
