@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.apache.zookeeper.client.StaticHostProvider;
 
 /**
@@ -18,6 +19,7 @@ import org.apache.zookeeper.client.StaticHostProvider;
  */
 final class BoundedResolver implements StaticHostProvider.Resolver {
     private static final long WAIT_MS = 250;
+    private static final Pattern IP_ADDRESS = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}|.*:.*");
 
     private final StaticHostProvider.Resolver blocking;
     private final Map<String, Future<InetAddress[]>> slowLookups = new HashMap<>();
@@ -28,6 +30,10 @@ final class BoundedResolver implements StaticHostProvider.Resolver {
 
     @Override
     public InetAddress[] getAllByName(String host) throws UnknownHostException {
+        if (IP_ADDRESS.matcher(host).matches()) {
+            // Needs no lookup, and on a busy machine a new thread could miss the deadline.
+            return blocking.getAllByName(host);
+        }
         Future<InetAddress[]> earlier = slowLookups.remove(host);
         Future<InetAddress[]> lookup = earlier == null ? start(host) : earlier;
         try {

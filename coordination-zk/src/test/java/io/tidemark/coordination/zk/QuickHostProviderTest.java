@@ -34,6 +34,17 @@ class QuickHostProviderTest {
         awaitServer(provider, 1);
     }
 
+    @Test
+    void shouldParseIpAddressesOnTheCallingThread() throws Exception {
+        Thread caller = Thread.currentThread();
+        BoundedResolver resolver = new BoundedResolver(host -> {
+            assertEquals(caller, Thread.currentThread());
+            return InetAddress.getAllByName(host);
+        });
+        assertEquals(1, resolver.getAllByName("127.0.0.1").length);
+        assertEquals(1, resolver.getAllByName("::1").length);
+    }
+
     private static void awaitServer(QuickHostProvider provider, int port) {
         InetSocketAddress expected = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         Await.until(() -> "the server " + expected, () -> provider.next(0).equals(expected));
