@@ -557,7 +557,7 @@ public final class LogStore implements AutoCloseable {
         requireOpen();
         try {
             storeMetadata.beginRun();
-            storeMetadata.offsets().writeHighWatermarks(hws, directories.existing());
+            storeMetadata.offsets().writeHighWatermarks(hws, directories);
         } catch (final IOException e) {
             throw failed("high watermarks cannot be checkpointed", e);
         }

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ExecutorService;
@@ -90,6 +91,19 @@ class StoreScaleTest {
             }
         }
         return greatest;
+    }
+
+    @Test
+    void shouldWriteHighWatermarksOnlyIfTheyChanged() {
+        try (LogStore store = open()) {
+            store.openLog(name(0), TOPIC, CONFIG).append(new byte[1]);
+            store.checkpointHighWatermarks(Map.of(name(0), 0L));
+            final long before = fileSystem.calls(Call.FORCE);
+            store.checkpointHighWatermarks(Map.of(name(0), 0L));
+            assertEquals(before, fileSystem.calls(Call.FORCE));
+            store.checkpointHighWatermarks(Map.of(name(0), 1L));
+            assertEquals(before + 1, fileSystem.calls(Call.FORCE));
+        }
     }
 
     // ST-06: a new log's fsyncs are deferred to its first flush, so that 9000 logs can be created quickly.

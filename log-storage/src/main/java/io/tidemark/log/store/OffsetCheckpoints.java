@@ -41,6 +41,7 @@ public final class OffsetCheckpoints {
     private boolean arePointsWritten;
 
     private boolean areStartsWritten;
+    private boolean areHighWatermarksWritten;
     /** Whether a write failed that may already have renamed its file, which then has higher log starts. */
     private boolean areStartsUncertain;
 
@@ -291,6 +292,7 @@ public final class OffsetCheckpoints {
     /** Lowers the checkpoint of a high watermark durably, if it is above an offset. */
     synchronized void lowerHighWatermark(TopicPartition partition, long offset) throws IOException {
         if (highWatermark(partition) > offset) {
+            areHighWatermarksWritten = false;
             final Map<TopicPartition, Long> next = new HashMap<>(highWatermarks);
             next.put(partition, offset);
             highWatermarkFile.write(next);
@@ -302,8 +304,8 @@ public final class OffsetCheckpoints {
      * Durably updates high watermarks and drops those of missing logs. The supplier is called under the monitor, so
      * that a value lowered for a truncation is not restored.
      */
-    public synchronized void writeHighWatermarks(
-            Supplier<Map<TopicPartition, Long>> known, List<TopicPartition> existing) throws IOException {
+    public synchronized void writeHighWatermarks(Supplier<Map<TopicPartition, Long>> known, LogDirectories directories)
+            throws IOException {
         final Map<TopicPartition, Long> offsets = known.get();
         for (final Map.Entry<TopicPartition, Long> entry : offsets.entrySet()) {
             if (entry.getValue() < 0) {
@@ -312,8 +314,14 @@ public final class OffsetCheckpoints {
             }
         }
         final Map<TopicPartition, Long> next = new HashMap<>(highWatermarks);
-        next.keySet().retainAll(new HashSet<>(existing));
+        if (!offsets.keySet().containsAll(next.keySet())) {
+            next.keySet().retainAll(new HashSet<>(directories.existing()));
+        }
         next.putAll(offsets);
+        if (areHighWatermarksWritten && forgotten.isEmpty() && next.equals(highWatermarks)) {
+            return;
+        }
+        areHighWatermarksWritten = false;
         try {
             highWatermarkFile.write(next);
         } catch (final NoSpaceException e) {
@@ -326,5 +334,6 @@ public final class OffsetCheckpoints {
         }
         highWatermarks.clear();
         highWatermarks.putAll(next);
+        areHighWatermarksWritten = true;
     }
 }
