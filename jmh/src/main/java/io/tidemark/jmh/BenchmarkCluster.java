@@ -9,6 +9,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +36,7 @@ final class BenchmarkCluster implements AutoCloseable {
             sessions.add(session);
             BrokerConfig config = BrokerConfig.builder()
                     .brokerId(id)
-                    .dataDirectory(directory.path().resolve("broker-" + id))
+                    .dataDirectory(dataDirectory(id))
                     .coordination("local:")
                     .lanes(1)
                     .retentionBytes(RETENTION_BYTES)
@@ -48,6 +49,10 @@ final class BenchmarkCluster implements AutoCloseable {
             var cluster = client.admin().describeCluster();
             return cluster.brokers().size() == brokerCount && cluster.controller() >= 0;
         });
+    }
+
+    Path dataDirectory(int brokerId) {
+        return directory.path().resolve("broker-" + brokerId);
     }
 
     Client client() {

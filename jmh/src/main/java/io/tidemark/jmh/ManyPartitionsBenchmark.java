@@ -1,10 +1,11 @@
 package io.tidemark.jmh;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.tidemark.client.Producer;
 import io.tidemark.client.SendCallback;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 1, time = 10)
 @Fork(
         value = 1,
-        jvmArgsAppend = {"--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED"})
+        jvmArgsAppend = {"--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", ProcessCpu.JVM_FLAG})
 @SuppressWarnings("NullAway.Init")
 public class ManyPartitionsBenchmark {
     private static final int TOPIC_PARTITIONS = 250;
@@ -63,11 +64,11 @@ public class ManyPartitionsBenchmark {
     /** Creates the benchmark's state. */
     public ManyPartitionsBenchmark() {}
 
-    /** Costs of the whole process in one iteration, including the client, the compiler and the collector. */
+    /** Costs of the whole process in one iteration, with the client and the collector but not the JIT compiler. */
     @State(Scope.Thread)
     @AuxCounters(AuxCounters.Type.EVENTS)
     public static class Costs {
-        private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+
         private ManyPartitionsBenchmark benchmark;
         private long startNs;
         private long startCpuNs;
@@ -82,7 +83,7 @@ public class ManyPartitionsBenchmark {
             benchmark = measured;
             records = 0;
             startNs = System.nanoTime();
-            startCpuNs = system.getProcessCpuTime();
+            startCpuNs = ProcessCpu.withoutCompilerNs();
         }
 
         /** Returns the CPU time per acknowledged record, or 0 if none was sent. */
@@ -101,13 +102,13 @@ public class ManyPartitionsBenchmark {
         }
 
         private long cpuNs() {
-            return system.getProcessCpuTime() - startCpuNs;
+            return ProcessCpu.withoutCompilerNs() - startCpuNs;
         }
     }
 
     /** Creates the partitions and writes a record to each. */
     @Setup
-    public void setUp() throws IOException {
+    public void setUp() throws IOException, InterruptedException {
         cluster = new BenchmarkCluster(brokers, /* isEmbedded= */ false);
         long emptyBytes = liveHeapBytes();
         topics = new String[(partitions - 1) / TOPIC_PARTITIONS + 1];
@@ -119,6 +120,7 @@ public class ManyPartitionsBenchmark {
         try (Producer first = cluster.client().producer()) {
             send(first, partitions);
         }
+        awaitReplicaFiles();
         heapBytes = (double) (liveHeapBytes() - emptyBytes) / partitions / brokers;
         producer = cluster.client().producer();
     }
@@ -151,6 +153,23 @@ public class ManyPartitionsBenchmark {
         target.flush();
         if (failure.get() != null) {
             throw new IllegalStateException("a record was not acknowledged", failure.get());
+        }
+    }
+
+    /** Waits for the last step of creating partitions, which the brokers do in the background. */
+    private void awaitReplicaFiles() throws InterruptedException {
+        long startNs = System.nanoTime();
+        for (int broker = 1; broker <= brokers; broker++) {
+            for (int i = 0; i < partitions; i++) {
+                Path log = cluster.dataDirectory(broker)
+                        .resolve(topics[i / TOPIC_PARTITIONS] + "-" + i % TOPIC_PARTITIONS);
+                while (!Files.exists(log.resolve("tidemark.replica"))) {
+                    if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(10)) {
+                        throw new IllegalStateException("timed out waiting for the replica metadata: directory=" + log);
+                    }
+                    TimeUnit.MILLISECONDS.sleep(50);
+                }
+            }
         }
     }
 
