@@ -12,7 +12,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 final class FilledLogs {
     static final int SEGMENT_BYTES = 32 << 20;
 
-    private static final long BYTES = 128L << 20;
+    /** The smoke test sets a smaller size. */
+    private static final long BYTES = Long.getLong("tidemark.jmh.logBytes", 128L << 20);
 
     private FilledLogs() {}
 

@@ -81,6 +81,10 @@ public class GarbageBenchmark {
         private Log log;
         private BatchBuilder batch;
 
+        /** The default is that of a log. */
+        @Param("1024")
+        public int segmentMiB;
+
         public Writer() {}
 
         /**
@@ -97,7 +101,8 @@ public class GarbageBenchmark {
                             .retentionInterval(RETENTION_INTERVAL)
                             .build());
             LogConfig config = LogConfig.builder()
-                    .retentionBytes(LogConfig.defaults().segmentBytes())
+                    .segmentBytes(segmentMiB << 20)
+                    .retentionBytes((long) segmentMiB << 20)
                     .build();
             log = store.openLog(new TopicPartition("bench", 0), new UUID(1, 1), config);
             batch = FilledLogs.batch(benchmark.batchRecords, benchmark.valueBytes);

@@ -45,7 +45,6 @@ public class RetainedAppendBenchmark extends PeerBenchmark {
     private BenchmarkDirectory directory;
     private RecordSource source;
     private Log log;
-    private RollingChronicle queue;
 
     public RetainedAppendBenchmark() {}
 
@@ -62,13 +61,12 @@ public class RetainedAppendBenchmark extends PeerBenchmark {
                 LogStoreConfig.builder()
                         .retentionInterval(Duration.ofMillis(10))
                         .build());
-        queue = new RollingChronicle(directory.path().resolve("chronicle"), valueBytes, FILES_KEPT, FILES_BEHIND_MAX);
     }
 
     @TearDown
     public void close() throws Exception {
         log.close();
-        queue.close();
+
         directory.delete();
     }
 
@@ -81,12 +79,33 @@ public class RetainedAppendBenchmark extends PeerBenchmark {
     }
 
     @Benchmark
-    public void chronicle() throws Exception {
-        queue.fillFile(FilledLogs.records(batchRecords, valueBytes), false);
+    public void chronicle(ChronicleState state) throws Exception {
+        state.queue.fillFile(FilledLogs.records(batchRecords, valueBytes), false);
     }
 
     @Benchmark
-    public void chronicleFsync() throws Exception {
-        queue.fillFile(FilledLogs.records(batchRecords, valueBytes), true);
+    public void chronicleFsync(ChronicleState state) throws Exception {
+        state.queue.fillFile(FilledLogs.records(batchRecords, valueBytes), true);
+    }
+
+    /** A queue that only Chronicle's forks open. */
+    @State(Scope.Thread)
+    public static class ChronicleState {
+        private BenchmarkDirectory directory;
+        private RollingChronicle queue;
+
+        public ChronicleState() {}
+
+        @Setup
+        public void open(RetainedAppendBenchmark benchmark) throws IOException {
+            directory = new BenchmarkDirectory();
+            queue = new RollingChronicle(directory.path(), benchmark.valueBytes, FILES_KEPT, FILES_BEHIND_MAX);
+        }
+
+        @TearDown
+        public void close() throws Exception {
+            queue.close();
+            directory.delete();
+        }
     }
 }

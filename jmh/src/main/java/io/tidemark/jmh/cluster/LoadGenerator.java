@@ -10,7 +10,7 @@ import org.HdrHistogram.Histogram;
 
 /** Takes one sample. Its metrics are {@code rate} in records per second, or {@code p50} and {@code p99} in µs. */
 final class LoadGenerator {
-    private static final long FIXED_INTERVAL_NS = 200_000;
+    private static final long FIXED_INTERVAL_NS = 500_000;
     private static final int RECORDS_PER_CLOCK_READ = 256;
 
     private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);

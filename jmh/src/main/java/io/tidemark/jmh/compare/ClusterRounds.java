@@ -1,0 +1,112 @@
+package io.tidemark.jmh.compare;
+
+import io.tidemark.jmh.cluster.ClusterType;
+import io.tidemark.jmh.cluster.Load;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.agrona.CloseHelper;
+
+/** Starts and warms each cluster once, then samples them in turns. A cluster that fails leaves the rotation. */
+final class ClusterRounds {
+    /** Lets a cluster finish deleting its topic before the next one is measured. */
+    private static final Duration PAUSE = Duration.ofMillis(250);
+
+    private final Map<ClusterType, ClusterProcess> processes = new LinkedHashMap<>();
+    private final List<Source.Cluster> sources;
+    private final Effort effort;
+    private final Samples samples;
+
+    ClusterRounds(List<Source.Cluster> sources, Effort effort, Samples samples) {
+        this.sources = new ArrayList<>(sources);
+        this.effort = effort;
+        this.samples = samples;
+    }
+
+    void run(Path target) throws InterruptedException {
+        try {
+            for (ClusterType type :
+                    sources.stream().map(Source.Cluster::type).distinct().toList()) {
+                start(type, target);
+            }
+            for (int round = 1; round <= effort.rounds; round++) {
+                System.err.println("compare: round " + round + " of " + effort.rounds);
+                for (Source.Cluster source : sources) {
+                    sample(source);
+                }
+                Collections.reverse(sources);
+            }
+        } finally {
+            processes.values().forEach(ClusterProcess::close);
+        }
+    }
+
+    private void start(ClusterType type, Path target) {
+        List<Load> loads =
+                new ArrayList<>(sourcesOf(type).map(Source.Cluster::load).toList());
+        // Large batches alone make too few requests for the JIT to compile the request path.
+        loads.add(0, new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE));
+        Duration warmup = warmup(type).multipliedBy(effort.scale);
+        System.err.println("compare: starting " + type + " and warming it for " + warmup.toSeconds() + " s");
+        // At least two passes, since a new kind of load discards compiled code. Short samples bound disk use.
+        long count = Math.max(2, warmup.toSeconds() / (4L * loads.size())) * loads.size();
+        try {
+            ClusterProcess process = new ClusterProcess(type, target);
+            processes.put(type, process);
+            for (int i = 0; i < count; i++) {
+                Load load = loads.get(i % loads.size());
+                System.err.println("compare:   " + load + " " + rounded(process.sample(load, warmup.dividedBy(count))));
+            }
+        } catch (IOException e) {
+            fail(type, e);
+        }
+    }
+
+    private static String rounded(Map<String, Double> metrics) {
+        return metrics.entrySet().stream()
+                .map(metric -> metric.getKey() + "=" + Result.number(metric.getValue()))
+                .sorted()
+                .collect(Collectors.joining(" "));
+    }
+
+    private static Duration warmup(ClusterType type) {
+        return Duration.ofSeconds(
+                switch (type) {
+                    case KAFKA -> 70;
+                    case JRAFT -> 40;
+                    case TIDEMARK_TCP -> 25;
+                    case TIDEMARK_EMBEDDED, TIDEMARK_ONE_JVM -> 18;
+                    case AERON -> 12;
+                });
+    }
+
+    private void sample(Source.Cluster source) throws InterruptedException {
+        ClusterProcess process = processes.get(source.type());
+        if (process == null) {
+            return;
+        }
+        Thread.sleep(PAUSE.toMillis());
+        try {
+            samples.add(source, process.sample(source.load(), effort.sampleTime));
+        } catch (IOException e) {
+            fail(source.type(), e);
+        }
+    }
+
+    private void fail(ClusterType type, IOException cause) {
+        System.err.println("compare: " + type + " failed: " + cause);
+        sourcesOf(type).forEach(source -> samples.fail(source, cause.toString()));
+        CloseHelper.close(processes.remove(type));
+    }
+
+    private Stream<Source.Cluster> sourcesOf(ClusterType type) {
+        return sources.stream().filter(source -> source.type() == type);
+    }
+}

@@ -1,0 +1,102 @@
+package io.tidemark.jmh.compare;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** A measured row. */
+record Result(Row.Heading heading, List<Series> series) {
+    /** One system's samples, in the order in which they were taken. */
+    record Series(
+            String label, List<Double> samples, @Nullable String failure) {
+        double median() {
+            List<Double> sorted = samples.stream().sorted().toList();
+            return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
+        }
+    }
+
+    /** The ratio of the medians with the extreme ratios of paired samples, or one series' median and extremes. */
+    record Summary(double value, double low, double high) {}
+
+    boolean failed() {
+        return series.stream().anyMatch(each -> each.failure() != null);
+    }
+
+    boolean hasRatio() {
+        return series.size() == 2;
+    }
+
+    Summary summary() {
+        if (!hasRatio()) {
+            Series only = series.get(0);
+            return new Summary(only.median(), Collections.min(only.samples()), Collections.max(only.samples()));
+        }
+        boolean isInverse = heading.kind() == Row.Kind.TIME;
+        Series dividend = series.get(isInverse ? 1 : 0);
+        Series divisor = series.get(isInverse ? 0 : 1);
+        var ratios = IntStream.range(
+                        0, Math.min(dividend.samples().size(), divisor.samples().size()))
+                .mapToDouble(i -> dividend.samples().get(i) / divisor.samples().get(i))
+                .summaryStatistics();
+        return new Summary(dividend.median() / divisor.median(), ratios.getMin(), ratios.getMax());
+    }
+
+    boolean missesAim() {
+        Double aim = heading.aim();
+        return aim != null
+                && !failed()
+                && (heading.kind() == Row.Kind.COST
+                        ? summary().value() > aim
+                        : summary().value() < aim);
+    }
+
+    boolean hasSpeedup() {
+        return hasRatio() && !failed() && heading.kind() != Row.Kind.COST;
+    }
+
+    boolean loses() {
+        return hasSpeedup() && summary().value() < 1;
+    }
+
+    String figureText(int index) {
+        Series each = series.get(index);
+        return each.failure() != null ? "failed" : number(each.median()) + " " + heading.unit();
+    }
+
+    String summaryText() {
+        if (failed()) {
+            return "failed";
+        }
+        Summary summary = summary();
+        String spread = series.get(0).samples().size() == 1
+                ? "one sample"
+                : number(summary.low()) + " to " + number(summary.high());
+        return number(summary.value()) + summaryUnit() + " (" + spread + ")";
+    }
+
+    String aimText() {
+        Double aim = heading.aim();
+        if (aim == null) {
+            return "";
+        }
+        String bound = (heading.kind() == Row.Kind.COST ? "≤ " : "≥ ") + number(aim) + summaryUnit();
+        return failed() ? bound : bound + (missesAim() ? ", missed" : ", met");
+    }
+
+    private String summaryUnit() {
+        return hasRatio() ? " ×" : " " + heading.unit();
+    }
+
+    /** Rounds to three significant digits. */
+    static String number(double value) {
+        if (!Double.isFinite(value)) {
+            return Double.toString(value);
+        }
+        BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros();
+        return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
+    }
+}

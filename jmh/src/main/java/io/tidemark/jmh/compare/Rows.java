@@ -1,0 +1,322 @@
+package io.tidemark.jmh.compare;
+
+import io.tidemark.jmh.cluster.ClusterType;
+import io.tidemark.jmh.cluster.Load;
+import io.tidemark.jmh.cluster.Load.Option;
+import io.tidemark.jmh.cluster.Load.Pace;
+import io.tidemark.jmh.compare.Row.Figure;
+import io.tidemark.jmh.compare.Row.Heading;
+import io.tidemark.jmh.compare.Row.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Every row of the comparison, with its aim. The clusters of one section run together. */
+final class Rows {
+    private static final String OURS = "Tidemark";
+    private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
+
+    private final List<Row> rows = new ArrayList<>();
+    private String section = "";
+
+    private Rows() {
+        throughput();
+        latency();
+        fsynced();
+        appends();
+        reads();
+        allocation();
+        partitions();
+    }
+
+    /** Returns the rows whose ids start with one of the prefixes, or all if there is none. */
+    static List<Row> select(List<String> prefixes) {
+        List<Row> all = new Rows().rows;
+        for (String prefix : prefixes) {
+            if (all.stream().noneMatch(row -> row.heading().id().startsWith(prefix))) {
+                throw new IllegalArgumentException("no row of --list matches: prefix=" + prefix);
+            }
+        }
+        return all.stream()
+                .filter(row -> prefixes.isEmpty()
+                        || prefixes.stream().anyMatch(row.heading().id()::startsWith))
+                .toList();
+    }
+
+    private void throughput() {
+        section = "Replicated throughput";
+        for (int bytes : VALUE_BYTES) {
+            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
+            Figure kafka = cluster("Kafka", ClusterType.KAFKA, load, "rate");
+            add(
+                    "produce-tcp-" + bytes,
+                    size(bytes) + ", over TCP",
+                    "records/s",
+                    Kind.RATE,
+                    bytes == 100 ? 5.0 : 3.0,
+                    cluster(OURS, ClusterType.TIDEMARK_TCP, load, "rate"),
+                    kafka);
+            add(
+                    "produce-embedded-" + bytes,
+                    size(bytes) + ", embedded",
+                    "records/s",
+                    Kind.RATE,
+                    bytes == 100 ? 8.0 : 3.0,
+                    cluster(OURS, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
+                    kafka);
+        }
+    }
+
+    private void latency() {
+        section = "Commit latency and fsynced topics";
+        for (Pace pace : List.of(Pace.ONE_IN_FLIGHT, Pace.FIXED_RATE)) {
+            Load load = new Load(pace, 100, 1, Option.NONE);
+            Load yielding = new Load(pace, 100, 1, Option.YIELD);
+            for (String metric : List.of("p50", "p99")) {
+                String id = (pace == Pace.FIXED_RATE ? "-fixed-" : "-") + metric;
+                String title = (pace == Pace.FIXED_RATE ? "Fixed rate, " : "One in flight, ") + metric;
+                Figure ours = cluster(OURS, ClusterType.TIDEMARK_ONE_JVM, load, metric);
+                add(
+                        "latency-jraft" + id,
+                        title,
+                        "µs",
+                        Kind.TIME,
+                        4.0,
+                        ours,
+                        cluster("JRaft", ClusterType.JRAFT, load, metric));
+                add(
+                        "latency-aeron" + id,
+                        title,
+                        "µs",
+                        Kind.TIME,
+                        1.0,
+                        ours,
+                        cluster("Aeron", ClusterType.AERON, load, metric));
+                add(
+                        "latency-aeron-yield" + id,
+                        title,
+                        "µs",
+                        Kind.TIME,
+                        1.0,
+                        ours,
+                        cluster("yielding Aeron", ClusterType.AERON, yielding, metric));
+            }
+        }
+    }
+
+    private void fsynced() {
+        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 3.0, fsyncedPair(Pace.THROUGHPUT, "rate"));
+        for (String metric : List.of("p50", "p99")) {
+            add(
+                    "fsynced-" + metric,
+                    "Fsynced, one in flight, " + metric,
+                    "µs",
+                    Kind.TIME,
+                    1.0,
+                    fsyncedPair(Pace.ONE_IN_FLIGHT, metric));
+        }
+    }
+
+    private static Figure[] fsyncedPair(Pace pace, String metric) {
+        Load load = new Load(pace, 100, 1, Option.FSYNC);
+        return new Figure[] {
+            cluster(OURS, ClusterType.TIDEMARK_ONE_JVM, load, metric), cluster("JRaft", ClusterType.JRAFT, load, metric)
+        };
+    }
+
+    private void appends() {
+        section = "Appending to a log";
+        for (int records : List.of(1, 100)) {
+            for (int bytes : VALUE_BYTES) {
+                String id = records + "x" + bytes;
+                String shape = records + " × " + size(bytes);
+                String[] parameters = {"batchRecords=" + records, "valueBytes=" + bytes};
+                add(
+                        "append-new-" + id,
+                        "New log, " + shape,
+                        "ms",
+                        Kind.TIME,
+                        1.2,
+                        pair("SustainedAppendBenchmark", "Chronicle", 4, 5, parameters));
+                if (records > 1 && bytes == 1024) {
+                    add(
+                            "append-kafka-" + id,
+                            "New log, " + shape,
+                            "ms",
+                            Kind.TIME,
+                            null,
+                            pair("SustainedAppendBenchmark", "Kafka", 4, 5, parameters));
+                }
+                Figure[] retained = pair("RetainedAppendBenchmark", "Chronicle", 4, 3, parameters);
+                add("append-retention-" + id, "Under retention, " + shape, "ms", Kind.TIME, 2.0, retained);
+                if (records == 1) {
+                    add(
+                            "append-retention-fsync-" + id,
+                            "Under retention, " + shape,
+                            "ms",
+                            Kind.TIME,
+                            null,
+                            retained[0],
+                            score(
+                                    "Chronicle with fsync",
+                                    jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
+                }
+            }
+        }
+        add(
+                "flush",
+                "Append and flush, 16 threads",
+                "records/s",
+                Kind.RATE,
+                6.0,
+                score(OURS, jmh("FlushBenchmark.sixteenThreads", 4, 3)),
+                score("one thread", jmh("FlushBenchmark.oneThread", 4, 3)));
+    }
+
+    private void reads() {
+        section = "Reading, recovery and compaction";
+        for (int bytes : VALUE_BYTES) {
+            add(
+                    "scan-" + bytes,
+                    "Scan, 1 × " + size(bytes),
+                    "ns",
+                    Kind.TIME,
+                    1.2,
+                    pair("ScanBenchmark", "Chronicle", 3, 3, "batchRecords=1", "valueBytes=" + bytes));
+        }
+        add(
+                "lookup",
+                "Random read in 1,280 MiB",
+                "ns",
+                Kind.COST,
+                null,
+                score(OURS, jmh("LookupBenchmark.tidemark", 3, 3, "logMiB=1280")),
+                score("128 MiB", jmh("LookupBenchmark.tidemark", 3, 3, "logMiB=128")));
+        for (String until : List.of("open", "flushed")) {
+            for (int bytes : until.equals("open") ? VALUE_BYTES : List.of(100)) {
+                add(
+                        "recovery-" + until + "-" + bytes,
+                        "Crash recovery until " + until + ", " + size(bytes),
+                        "ms",
+                        Kind.TIME,
+                        2.0,
+                        pair("CrashRecoveryBenchmark", "Kafka", 6, 3, "until=" + until, "valueBytes=" + bytes));
+            }
+        }
+        Figure[] compaction = pair("CompactionBenchmark", "Kafka", 3, 3, "keys=100000");
+        add("compaction-kafka", "Compaction, 100,000 keys", "ms", Kind.TIME, 1.0, compaction);
+        add(
+                "compaction-growth",
+                "Compaction, 1,000,000 keys",
+                "ms",
+                Kind.COST,
+                10.0,
+                score(OURS, jmh("CompactionBenchmark.tidemark", 1, 3, "keys=1000000")),
+                score("100,000 keys", compaction[0].source()));
+        add(
+                "group-read",
+                "Reading in a group, over TCP",
+                "records/s",
+                Kind.RATE,
+                0.9,
+                score(OURS, jmh("ConsumerBenchmark.read", 6, 3, "client=tcp", "mode=group")),
+                score("no group", jmh("ConsumerBenchmark.read", 6, 3, "client=tcp", "mode=assign")));
+    }
+
+    private void partitions() {
+        section = "Many partitions";
+        add(
+                "partitions-2000",
+                "CPU per record, 2,000 active partitions, three brokers",
+                "µs",
+                Kind.COST,
+                1.3,
+                cpuPerRecord(OURS, 2000, 3),
+                cpuPerRecord("1,000 partitions", 1000, 3));
+
+        Source idle = manyPartitions("idle", 2000, 3);
+        add(
+                "partitions-idle",
+                "Idle CPU per broker, 2,000 partitions",
+                "% of a core",
+                Kind.COST,
+                2.0,
+                new Figure(OURS, idle, "cpuPercentPerBroker"));
+        add(
+                "partitions-heap",
+                "Heap per partition and broker",
+                "B",
+                Kind.COST,
+                null,
+                new Figure(OURS, idle, "heapBytesPerPartition"));
+        add(
+                "partitions-10000",
+                "CPU per record, 10,000 active partitions, one broker",
+                "µs",
+                Kind.COST,
+                null,
+                cpuPerRecord(OURS, 10_000, 1),
+                cpuPerRecord("1,000 partitions", 1000, 1));
+    }
+
+    private static Figure cpuPerRecord(String label, int partitions, int brokers) {
+        return new Figure(label, manyPartitions("active", partitions, brokers), "cpuMicrosPerRecord");
+    }
+
+    private static Source manyPartitions(String method, int partitions, int brokers) {
+        return new Source.Jmh(
+                "ManyPartitionsBenchmark." + method,
+                brokers == 1 ? 4 : 6,
+                3,
+                1000,
+                List.of("partitions=" + partitions, "brokers=" + brokers));
+    }
+
+    private void allocation() {
+        section = "Allocation per record";
+        allocation(
+                "append",
+                "Appending a built batch of one record",
+                jmh("GarbageBenchmark.append", 1, 3, "batchRecords=1"));
+        allocation("scan", "Scanning", jmh("GarbageBenchmark.scan", 2, 3, "batchRecords=1"));
+        allocation(
+                "replicated",
+                "Sending with a callback: the client and three brokers",
+                jmh("ReplicationBenchmark.throughput", 5, 3, "client=tcp", "valueBytes=100"));
+    }
+
+    private void allocation(String id, String title, Source source) {
+        add("allocation-" + id, title, "B", Kind.COST, null, new Figure(OURS, source, JmhForks.ALLOCATION));
+    }
+
+    private void add(String id, String title, String unit, Kind kind, @Nullable Double aim, Figure... figures) {
+        rows.add(new Row(new Heading(id, section, title, unit, kind, aim), List.of(figures)));
+    }
+
+    /** Pairs the methods of a benchmark that are named after Tidemark and the peer. */
+    private static Figure[] pair(String benchmark, String peer, int warmups, int iterations, String... parameters) {
+        return Stream.of(OURS, peer)
+                .map(system -> score(
+                        system,
+                        jmh(benchmark + "." + system.toLowerCase(Locale.ROOT), warmups, iterations, parameters)))
+                .toArray(Figure[]::new);
+    }
+
+    private static Source jmh(String method, int warmups, int iterations, String... parameters) {
+        return new Source.Jmh(method, warmups, iterations, 500, List.of(parameters));
+    }
+
+    private static Figure score(String label, Source source) {
+        return new Figure(label, source, JmhForks.SCORE);
+    }
+
+    private static Figure cluster(String label, ClusterType type, Load load, String metric) {
+        return new Figure(label, new Source.Cluster(type, load), metric);
+    }
+
+    private static String size(int bytes) {
+        return bytes < 1024 ? bytes + " B" : bytes / 1024 + " KiB";
+    }
+}

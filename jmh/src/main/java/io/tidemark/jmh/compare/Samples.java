@@ -1,0 +1,47 @@
+package io.tidemark.jmh.compare;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** The samples and failures of each source so far. */
+final class Samples {
+    private final Map<Source, List<Map<String, Double>>> samples = new HashMap<>();
+    private final Map<Source, String> failures = new HashMap<>();
+
+    void add(Source source, Map<String, Double> metrics) {
+        samples.computeIfAbsent(source, key -> new ArrayList<>()).add(metrics);
+    }
+
+    void fail(Source source, String reason) {
+        failures.putIfAbsent(source, reason);
+    }
+
+    boolean hasFailed(Source source) {
+        return failures.containsKey(source);
+    }
+
+    boolean contains(Source source) {
+        return samples.containsKey(source) || hasFailed(source);
+    }
+
+    Result result(Row row) {
+        return new Result(
+                row.heading(), row.figures().stream().map(this::series).toList());
+    }
+
+    private Result.Series series(Row.Figure figure) {
+        List<Double> values = samples.getOrDefault(figure.source(), List.of()).stream()
+                .map(metrics -> metrics.get(figure.metric()))
+                .filter(Objects::nonNull)
+                .filter(Double::isFinite)
+                .toList();
+        String failure = failures.get(figure.source());
+        if (failure == null && values.isEmpty()) {
+            failure = "no samples: metric=" + figure.metric();
+        }
+        return new Result.Series(figure.label(), values, failure);
+    }
+}
