@@ -34,12 +34,12 @@ final class NettyConnection implements Connection, FrameSink {
 
     private final NettyTransport transport;
     private final long id;
-    private final Channel channel;
+    private final Channel channel; private final boolean isOutbound;
     private final SendBuffer sendBuffer;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
     private FrameAssembler assembler;
-    private @Nullable InboundGuard guard;
+    private @Nullable InboundGuard guard; private @Nullable ReplyBuffer replies;
     private String remoteAddress;
     private @Nullable ConnectionHandler handler;
     private State state = State.CONNECTING;
@@ -54,7 +54,7 @@ final class NettyConnection implements Connection, FrameSink {
             NettyTransport transport, long id, Channel channel, ReceiveAllocator receive, String remoteAddress) {
         this.transport = transport;
         this.id = id;
-        this.channel = channel;
+        this.channel = channel; this.isOutbound = channel.parent() == null;
         this.receive = receive;
         this.remoteAddress = remoteAddress;
         this.sendBuffer = new SendBuffer(channel, transport.chunks());
@@ -327,7 +327,7 @@ final class NettyConnection implements Connection, FrameSink {
         }
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
-            sendBuffer.release();
+            sendBuffer.release(); if (replies != null) { transport.release(replies); }
             transport.onConnectionClosed(this);
             if (handler != null) {
                 handler.onClosed(this, cause);
@@ -343,7 +343,16 @@ final class NettyConnection implements Connection, FrameSink {
         }
     }
 
-    private void onWritabilityChanged() {
+    private void onRead(ByteBuf bytes) {
+if (replies != null) { replies.deliverTo(assembler); return; }
+assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
+updateMemory();
+if ( isOutbound && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN) {
+ replies = transport.acquireReplyBuffer();
+ if (replies != null) { receive.readInto(replies); }
+}}
+
+private void onWritabilityChanged() {
         writableDeferred = false;
         if (state == State.OPEN) {
             sendBuffer.reclaim();
@@ -370,8 +379,7 @@ final class NettyConnection implements Connection, FrameSink {
             }
             try {
                 if (state == State.OPEN) {
-                    assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
-                    updateMemory();
+                    onRead(bytes);
                 }
             } finally {
                 bytes.release();
