@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param acks the required acknowledgement; default ALL
  * @param deliveryTimeout the maximum time from a send to its completion, including retries; default 2 min
  * @param linger how long a batch waits for more records; default 0, because batches also fill while five are in flight
- * @param batchBytes the size of a batch, which only a single record may exceed; default 64 KiB
+ * @param batchBytes the size of a batch, which a single record or {@code batchGrowth} may exceed; default 64 KiB
  * @param bufferBytes the memory for incomplete sends; default 32 MiB
  * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s
  * @param idempotent whether retried batches are deduplicated; applies only with acks ALL; default true
@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     uncompressed. SNAPPY, LZ4 and ZSTD need their libraries on producers, brokers and consumers
  * @param retries how often a failed batch is sent again within the delivery timeout; default {@code Integer.MAX_VALUE}
  * @param partitioner selects partitions in place of the key's hash and round-robin; default null
+ * @param batchGrowth whether a partition with a backlog gets batches of four times {@code batchBytes}; true unless
+ *     {@link Builder#batchBytes} was called
  */
 public record ProducerConfig(
         Acks acks,
@@ -36,7 +38,8 @@ public record ProducerConfig(
         boolean idempotent,
         Compression compression,
         int retries,
-        @Nullable Partitioner partitioner) {
+        @Nullable Partitioner partitioner,
+        boolean batchGrowth) {
     /** Rejects null values. {@link Builder#build} also checks the ranges. */
     public ProducerConfig {
         Objects.requireNonNull(acks, "acks");
@@ -46,7 +49,7 @@ public record ProducerConfig(
         Objects.requireNonNull(compression, "compression");
     }
 
-    /** Creates a configuration without a retry limit or a custom partitioner. */
+    /** Creates a configuration without a retry limit, a custom partitioner or batch growth. */
     public ProducerConfig(
             Acks acks,
             Duration deliveryTimeout,
@@ -66,7 +69,8 @@ public record ProducerConfig(
                 idempotent,
                 compression,
                 Integer.MAX_VALUE,
-                null);
+                null,
+                false);
     }
 
     /** Returns a builder with default values. */
@@ -125,6 +129,7 @@ public record ProducerConfig(
         private long bufferBytes = 32L * 1024 * 1024;
         private Duration blockTimeout = Duration.ofSeconds(60);
         private boolean idempotent = true;
+        private boolean batchGrowth = true;
         private Compression compression = Compression.NONE;
         private int retries = Integer.MAX_VALUE;
         private @Nullable Partitioner partitioner;
@@ -149,9 +154,13 @@ public record ProducerConfig(
             return this;
         }
 
-        /** Sets the size of a batch, which only a single record may exceed: 1 KiB to 8 MiB, default 64 KiB. */
+        /**
+         * Sets the size of a batch, which only a single record may exceed: 1 KiB to 8 MiB. By default it is 64 KiB, or
+         * 256 KiB while a partition has a backlog.
+         */
         public Builder batchBytes(int value) {
             batchBytes = value;
+            batchGrowth = false;
             return this;
         }
 
@@ -235,7 +244,8 @@ public record ProducerConfig(
                     idempotent,
                     compression,
                     retries,
-                    partitioner);
+                    partitioner,
+                    batchGrowth);
         }
     }
 }

@@ -77,7 +77,8 @@ final class Lane implements ReplicaSink {
     private final EventPoller.Handler<ReplicationEvent> onCompletion = this::pollCompletion;
     private final SocketRing socketRing = new SocketRing(handler(Stage.APPEND), onProgress, handler(Stage.COMPLETION));
     private @Nullable Throwable fenceCause;
-    private int ringHandled; private boolean hasJustParked;
+    private int ringHandled;
+    private boolean hasJustParked;
     private boolean timeIsStale = true;
     private long nowNs;
     private long nextHourNs;
@@ -139,7 +140,8 @@ final class Lane implements ReplicaSink {
                     deadlineNs == Long.MAX_VALUE ? PARK_MAX_NS : Math.min(PARK_MAX_NS, deadlineNs - freshNowNs());
             timeIsStale = true;
             try {
-                transport.park(timeoutNs); hasJustParked = true;
+                transport.park(timeoutNs);
+                hasJustParked = true;
             } catch (Throwable e) {
                 onFailure(e);
             }
@@ -152,7 +154,13 @@ final class Lane implements ReplicaSink {
 
     private int guardedPoll() {
         try {
-            return hasJustParked ? transport.pollAfterPark() : transport.poll(); } catch (Throwable e) { onFailure(e); return 1; } finally { hasJustParked = false; }
+            return hasJustParked ? transport.pollAfterPark() : transport.poll();
+        } catch (Throwable e) {
+            onFailure(e);
+            return 1;
+        } finally {
+            hasJustParked = false;
+        }
     }
 
     /** Handles a bounded number of ring events and returns their count. */

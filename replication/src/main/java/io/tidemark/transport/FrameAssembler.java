@@ -38,12 +38,14 @@ final class FrameAssembler {
      * @throws WireFormatException if a length is out of range; the caller must close the connection
      */
     void onBytes(DirectBuffer chunk, int index, int length) {
- final int at = onBytesExceptPartialFrame(chunk, index, length);
- if (at < index + length) { gather(chunk, at, index + length - at); }
-}
+        final int at = onBytesExceptPartialFrame(chunk, index, length);
+        if (at < index + length) {
+            gather(chunk, at, index + length - at);
+        }
+    }
 
-/** Like {@link #onBytes}, but leaves the start of a new frame to the caller. Returns the first index not consumed. */
-int onBytesExceptPartialFrame(DirectBuffer chunk, int index, int length) {
+    /** Like {@link #onBytes}, but leaves the start of a new frame to the caller. Returns where it stopped. */
+    int onBytesExceptPartialFrame(DirectBuffer chunk, int index, int length) {
         final int limit = index + length;
         int at = index;
         if (gathered > 0) {
@@ -56,7 +58,11 @@ int onBytesExceptPartialFrame(DirectBuffer chunk, int index, int length) {
         if (gathered == 0) {
             at = handOver(chunk, at, limit);
         }
-        if (at < limit && (gathered > 0 || !sink.takesFrames())) { gather(chunk, at, limit - at); return limit; } return at;
+        if (at < limit && (gathered > 0 || !sink.takesFrames())) {
+            gather(chunk, at, limit - at);
+            return limit;
+        }
+        return at;
     }
 
     /**

@@ -34,12 +34,14 @@ final class NettyConnection implements Connection, FrameSink {
 
     private final NettyTransport transport;
     private final long id;
-    private final Channel channel; private final boolean isOutbound;
+    private final Channel channel;
+    private final boolean isOutbound;
     private final SendBuffer sendBuffer;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
     private FrameAssembler assembler;
-    private @Nullable InboundGuard guard; private @Nullable ReplyBuffer replies;
+    private @Nullable InboundGuard guard;
+    private @Nullable ReplyBuffer replies;
     private String remoteAddress;
     private @Nullable ConnectionHandler handler;
     private State state = State.CONNECTING;
@@ -54,7 +56,8 @@ final class NettyConnection implements Connection, FrameSink {
             NettyTransport transport, long id, Channel channel, ReceiveAllocator receive, String remoteAddress) {
         this.transport = transport;
         this.id = id;
-        this.channel = channel; this.isOutbound = channel.parent() == null;
+        this.channel = channel;
+        this.isOutbound = channel.parent() == null;
         this.receive = receive;
         this.remoteAddress = remoteAddress;
         this.sendBuffer = new SendBuffer(channel, transport.chunks());
@@ -327,7 +330,10 @@ final class NettyConnection implements Connection, FrameSink {
         }
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
-            sendBuffer.release(); if (replies != null) { transport.release(replies); }
+            sendBuffer.release();
+            if (replies != null) {
+                transport.release(replies);
+            }
             transport.onConnectionClosed(this);
             if (handler != null) {
                 handler.onClosed(this, cause);
@@ -344,15 +350,21 @@ final class NettyConnection implements Connection, FrameSink {
     }
 
     private void onRead(ByteBuf bytes) {
-if (replies != null) { replies.deliverTo(assembler); return; }
-assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
-updateMemory();
-if ( isOutbound && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN) {
- replies = transport.acquireReplyBuffer();
- if (replies != null) { receive.readInto(replies); }
-}}
+        if (replies != null) {
+            replies.deliverTo(assembler);
+            return;
+        }
+        assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
+        updateMemory();
+        if (isOutbound && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN) {
+            replies = transport.acquireReplyBuffer();
+            if (replies != null) {
+                receive.readInto(replies);
+            }
+        }
+    }
 
-private void onWritabilityChanged() {
+    private void onWritabilityChanged() {
         writableDeferred = false;
         if (state == State.OPEN) {
             sendBuffer.reclaim();

@@ -66,7 +66,8 @@ public final class NettyTransport implements Transport {
     private final Set<NettyConnection> connections = new HashSet<>();
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private long nextConnectionId = 1;
-    private int replyBuffers;  private boolean running;
+    private int replyBuffers;
+    private boolean running;
     private boolean closed;
     private @Nullable Throwable failure;
 
@@ -108,16 +109,19 @@ public final class NettyTransport implements Transport {
 
     @Override
     public int poll() {
-         return run(-1);
+        return run(-1);
     }
 
-@Override public int pollAfterPark() { return 0; }
+    @Override
+    public int pollAfterPark() {
+        return 0;
+    }
 
     @Override
     public void park(long timeoutNs) {
         final boolean wait = timeoutNs > 0 && deferred.isEmpty() && !wakeRequested.get();
         try {
-            run(wait ? timeoutNs : -1); 
+            run(wait ? timeoutNs : -1);
         } finally {
             // Reading the flag as it is cleared makes what the waker published before visible to the owner.
             wakeRequested.getAndSet(false);
@@ -380,12 +384,22 @@ public final class NettyTransport implements Transport {
     }
 
     /** Returns null if the transport has reached its limit. */
-@Nullable ReplyBuffer acquireReplyBuffer() { if (replyBuffers == ReplyBuffer.PER_TRANSPORT_MAX) { return null; }
-final ReplyBuffer buffer = new ReplyBuffer(allocator); replyBuffers++; return buffer; }
+    @Nullable
+    ReplyBuffer acquireReplyBuffer() {
+        if (replyBuffers == ReplyBuffer.PER_TRANSPORT_MAX) {
+            return null;
+        }
+        final ReplyBuffer buffer = new ReplyBuffer(allocator);
+        replyBuffers++;
+        return buffer;
+    }
 
-void release(ReplyBuffer buffer) { replyBuffers--; buffer.release(); }
+    void release(ReplyBuffer buffer) {
+        replyBuffers--;
+        buffer.release();
+    }
 
-ChunkPool chunks() {
+    ChunkPool chunks() {
         return chunks;
     }
 

@@ -15,7 +15,8 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int READS_MAX = 4;
 
     private ReceiveBuffer buffer;
-    private @Nullable InboundGuard guard; private @Nullable ReplyBuffer replies;
+    private @Nullable InboundGuard guard;
+    private @Nullable ReplyBuffer replies;
 
     ReceiveAllocator(ReceiveBuffer buffer) {
         super(READS_MAX);
@@ -31,8 +32,10 @@ final class ReceiveAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
         buffer = next;
     }
 
-/** Switches to a private buffer. */
-void readInto(ReplyBuffer own) { replies = own; }
+    /** Switches to a private buffer. */
+    void readInto(ReplyBuffer own) {
+        replies = own;
+    }
 
     @Override
     @SuppressWarnings("deprecation") // Netty has no other way to give a channel its handle.
@@ -43,7 +46,10 @@ void readInto(ReplyBuffer own) { replies = own; }
     private final class SharedHandle extends MaxMessageHandle {
         @Override
         public ByteBuf allocate(ByteBufAllocator allocator) {
-            if (replies != null) { return replies.lend(); } return buffer.lend(guard == null ? ReceiveBuffer.CAPACITY : guard.readBytesMax());
+            if (replies != null) {
+                return replies.lend();
+            }
+            return buffer.lend(guard == null ? ReceiveBuffer.CAPACITY : guard.readBytesMax());
         }
 
         @Override

@@ -14,8 +14,10 @@ public interface Transport extends AutoCloseable {
     /** Processes ready network events without blocking, and returns the work count. */
     int poll();
 
-/** Replaces {@link #poll()} directly after {@link #park(long)}, and may skip the sockets that it has just read. */
-default int pollAfterPark() { return poll(); }
+    /** Replaces {@link #poll()} directly after {@link #park(long)}, and may skip the sockets that it has just read. */
+    default int pollAfterPark() {
+        return poll();
+    }
 
     /**
      * Waits for network events, a wake-up since the last call, or the timeout, then acts like {@link #poll()}. A

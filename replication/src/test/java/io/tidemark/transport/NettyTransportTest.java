@@ -102,32 +102,34 @@ class NettyTransportTest {
     }
 
     // Sizes lie around the capacity of the connection's own read buffer, and reading pauses at random.
-@Test
-void shouldCarryLargeRepliesInOrder() {
-long seed = 43;
-System.out.println("NettyTransportTest seed=" + seed + "; replay: run shouldCarryLargeRepliesInOrder");
-SplittableRandom random = new SplittableRandom(seed);
-Connection connection = connect();
-Connection peer = accepted.get(0).connection();
-int filling = ReplyBuffer.CAPACITY - 2 * Integer.BYTES - header(0);
-int[] sizes = {0, 100, 70_000, 600_000, filling - 1, filling, filling + 1, 2 * filling};
-List<byte[]> sent = new ArrayList<>();
-for (int i = 0; i < 40; i++) {
-byte[] payload = new byte[sizes[random.nextInt(sizes.length)]];
-random.nextBytes(payload);
-sent.add(payload);
-peer.send(writer.buffer(), 0, header(i), new UnsafeBuffer(payload), 0, payload.length);
-peer.flush();
-connection.setReading(random.nextInt(3) > 0);
-transport.poll();}
-connection.setReading(true);
-until(() -> client.payloads.size() == sent.size());
+    @Test
+    void shouldCarryLargeRepliesInOrder() {
+        long seed = 43;
+        System.out.println("NettyTransportTest seed=" + seed + "; replay: run shouldCarryLargeRepliesInOrder");
+        SplittableRandom random = new SplittableRandom(seed);
+        Connection connection = connect();
+        Connection peer = accepted.get(0).connection();
+        int filling = ReplyBuffer.CAPACITY - 2 * Integer.BYTES - header(0);
+        int[] sizes = {0, 100, 70_000, 600_000, filling - 1, filling, filling + 1, 2 * filling};
+        List<byte[]> sent = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            byte[] payload = new byte[sizes[random.nextInt(sizes.length)]];
+            random.nextBytes(payload);
+            sent.add(payload);
+            peer.send(writer.buffer(), 0, header(i), new UnsafeBuffer(payload), 0, payload.length);
+            peer.flush();
+            connection.setReading(random.nextInt(3) > 0);
+            transport.poll();
+        }
+        connection.setReading(true);
+        until(() -> client.payloads.size() == sent.size());
 
-for (int i = 0; i < sent.size(); i++) {
-assertArrayEquals(sent.get(i), client.payloads.get(i), "frame=" + i);}
-}
+        for (int i = 0; i < sent.size(); i++) {
+            assertArrayEquals(sent.get(i), client.payloads.get(i), "frame=" + i);
+        }
+    }
 
-// One side's replies reach the other; a frame may have no payload.
+    // One side's replies reach the other; a frame may have no payload.
     @Test
     void shouldCarryFramesBothWays() {
         Connection connection = connect();

@@ -14,10 +14,21 @@ final class BatchLimit {
 
     private final Map<Integer, Integer> byBroker = new HashMap<>();
     private volatile int bytes = DEFAULT_BYTES;
+    private volatile boolean isKnown;
 
+    /** A limit of 0 or less stands for a broker that reports none. */
     void report(int brokerId, int batchBytesMax) {
         byBroker.put(brokerId, batchBytesMax);
-        bytes = Collections.min(byBroker.values());
+        bytes = byBroker.values().stream()
+                .mapToInt(limit -> limit > 0 ? limit : DEFAULT_BYTES)
+                .min()
+                .orElseThrow();
+        isKnown = Collections.min(byBroker.values()) > 0;
+    }
+
+    /** Whether every broker so far has reported its limit. */
+    boolean isKnown() {
+        return isKnown;
     }
 
     int bytes() {

@@ -9,18 +9,26 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer's bounded pool of equally sized batches. A larger record gets a batch of its own, which counts as several
- * and is not reused. Thread-safe.
+ * A producer's bounded pool of batches. A partition with a backlog gets grown batches, which put more bytes in flight
+ * and cost the brokers less per byte. A larger record gets a batch of its own, which is not reused. Both count as
+ * several batches. Thread-safe.
  *
  * <p>The lock lets application threads wait for memory in arrival order. It is taken once per batch, not per record.
  */
 final class BatchPool {
+    private static final int GROWTH = 4;
+
+    /** In a smaller pool, grown batches would leave too little memory for other partitions. */
+    private static final int GROWTH_BATCHES_MIN = 128;
+
     private final int batchBytes;
+    private final int grownBytes;
     private final BatchBuilder codec;
     private final int batchesMax;
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Condition returned = lock.newCondition();
     private final ArrayDeque<ProducerBatch> free = new ArrayDeque<>();
+    private final ArrayDeque<ProducerBatch> freeGrown = new ArrayDeque<>();
     private final BatchLimit limit;
     private int inUse;
 
@@ -30,31 +38,39 @@ final class BatchPool {
     private final AtomicInteger waiters = new AtomicInteger();
     private boolean closed;
 
-    BatchPool(int batchBytes, long bufferBytes, BatchBuilder codec, BatchLimit limit) {
+    BatchPool(int batchBytes, long bufferBytes, boolean mayGrow, BatchBuilder codec, BatchLimit limit) {
         this.limit = limit;
         this.batchBytes = Math.max(1, batchBytes);
         this.codec = codec;
         this.batchesMax = (int) Math.min(Integer.MAX_VALUE, Math.max(1, bufferBytes / this.batchBytes));
+        this.grownBytes = this.batchBytes * (mayGrow && batchesMax >= GROWTH_BATCHES_MIN ? GROWTH : 1);
+    }
+
+    /** Returns the size to which a batch that starts with this record should be filled. */
+    int fillBytes(int contentBytes, int segmentBytes, boolean hasBacklog) {
+        final int bytesMax = Math.min(segmentBytes, limit.bytes());
+        final boolean grows = hasBacklog && contentBytes < batchBytes && limit.isKnown() && grownBytes <= bytesMax;
+        return grows ? grownBytes : Math.min(batchBytes, bytesMax);
     }
 
     /** Returns a batch with room for a record of this size, or null if the pool is exhausted or closed. */
     @Nullable
-    ProducerBatch tryAcquire(int contentBytes, int segmentBytes) {
-        final int capacity = capacityFor(contentBytes);
+    ProducerBatch tryAcquire(int contentBytes, int fillBytes) {
+        final int capacity = capacityFor(contentBytes, fillBytes);
         lock.lock();
         try {
             if (closed || !isAvailable(capacity)) {
                 return null;
             }
-            ProducerBatch batch = capacity == batchBytes ? free.pollFirst() : null;
+            ProducerBatch batch = isPooled(capacity) ? freeList(capacity).pollFirst() : null;
             if (batch == null) {
-                while (free.size() > batchesMax - inUse - weight(capacity)) {
-                    free.removeLast().free();
+                while (free.size() + GROWTH * freeGrown.size() > batchesMax - inUse - weight(capacity)) {
+                    (free.isEmpty() ? freeGrown : free).removeLast().free();
                 }
                 batch = new ProducerBatch(capacity, codec);
             }
             inUse += weight(capacity);
-            batch.fillTo(Math.min(batchBytes, Math.min(segmentBytes, limit.bytes())));
+            batch.fillTo(fillBytes);
             return batch;
         } finally {
             lock.unlock();
@@ -65,8 +81,18 @@ final class BatchPool {
         return limit.bytes();
     }
 
-    private int capacityFor(int contentBytes) {
-        return Math.max(batchBytes, ProducerBatch.HEADER_BYTES + (int) BatchBuilder.sizeBound(0, contentBytes));
+    private boolean isPooled(int capacity) {
+        return capacity == batchBytes || capacity == grownBytes;
+    }
+
+    private ArrayDeque<ProducerBatch> freeList(int capacity) {
+        return capacity == batchBytes ? free : freeGrown;
+    }
+
+    private int capacityFor(int contentBytes, int fillBytes) {
+        return Math.max(
+                Math.max(batchBytes, fillBytes),
+                ProducerBatch.HEADER_BYTES + (int) BatchBuilder.sizeBound(0, contentBytes));
     }
 
     /** Returns how many pooled batches a batch counts as. One that exceeds the whole pool is used alone. */
@@ -79,13 +105,14 @@ final class BatchPool {
     }
 
     /** Waits until a batch may be available. Returns false on timeout. {@link #stopWaiting} must follow. */
-    boolean await(int contentBytes, NanoClock clock, long deadlineNs) throws InterruptedException {
-        final int capacity = capacityFor(contentBytes);
+    boolean await(int contentBytes, int fillBytes, NanoClock clock, long deadlineNs) throws InterruptedException {
+        final int capacity = capacityFor(contentBytes, fillBytes);
         lock.lock();
         try {
             waiters.incrementAndGet();
             while (!isAvailable(capacity) && !closed) {
-                if (reservedFor == null && weight(capacity) > 1) {
+                // With growth all waiters take turns, or a busy partition would always hold the reservation.
+                if (reservedFor == null && (weight(capacity) > 1 || grownBytes > batchBytes)) {
                     reservedFor = Thread.currentThread();
                 }
                 final long leftNs = Deadlines.left(clock.nanoTime(), deadlineNs);
@@ -123,10 +150,10 @@ final class BatchPool {
         lock.lock();
         try {
             inUse -= weight(batch.capacity());
-            if (closed || batch.capacity() != batchBytes) {
+            if (closed || !isPooled(batch.capacity())) {
                 batch.free();
             } else {
-                free.addFirst(batch);
+                freeList(batch.capacity()).addFirst(batch);
             }
             // Wake all waiters: one batch may have room for all their records.
             returned.signalAll();
@@ -142,6 +169,8 @@ final class BatchPool {
             closed = true;
             free.forEach(ProducerBatch::free);
             free.clear();
+            freeGrown.forEach(ProducerBatch::free);
+            freeGrown.clear();
             returned.signalAll();
         } finally {
             lock.unlock();

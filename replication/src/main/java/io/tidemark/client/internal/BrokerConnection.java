@@ -326,7 +326,7 @@ final class BrokerConnection implements ConnectionHandler {
         peerVersion = reply.actingVersion();
         final boolean hasLimit = reply.batchBytesMax() > 0;
         batchBytesMax = hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;
-        batchLimit.report(reply.brokerId(), hasLimit ? batchBytesMax : BatchLimit.DEFAULT_BYTES);
+        batchLimit.report(reply.brokerId(), hasLimit ? batchBytesMax : 0);
         state = State.READY;
         paused = false;
         pauseNs = PAUSE_MIN_NS;

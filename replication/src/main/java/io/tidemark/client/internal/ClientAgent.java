@@ -84,7 +84,8 @@ final class ClientAgent implements Agent, IdleStrategy {
     private volatile @Nullable Thread thread;
     private volatile @Nullable TidemarkException ended;
     private volatile boolean stopping;
-    private boolean interruptLogged; private boolean hasJustParked;
+    private boolean interruptLogged;
+    private boolean hasJustParked;
     private @Nullable Context context;
     private @Nullable Throwable failure;
     private @Nullable BrokerDiscovery discovery;
@@ -148,7 +149,8 @@ final class ClientAgent implements Agent, IdleStrategy {
     private int cycle() {
         final Context current = context();
         final Transport network = transport();
-        int work = hasJustParked ? network.pollAfterPark() : network.poll(); hasJustParked = false;
+        int work = hasJustParked ? network.pollAfterPark() : network.poll();
+        hasJustParked = false;
         for (int i = 0; i < COMMANDS_PER_CYCLE_MAX; i++) {
             final Runnable command = commands.poll();
             if (command == null) {
@@ -222,7 +224,8 @@ final class ClientAgent implements Agent, IdleStrategy {
     @Override
     public void idle() {
         try {
-            transport().park(parkNs); hasJustParked = true;
+            transport().park(parkNs);
+            hasJustParked = true;
         } catch (RuntimeException e) {
             throw new AgentTerminationException(e);
         }

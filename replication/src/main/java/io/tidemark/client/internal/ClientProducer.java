@@ -75,6 +75,7 @@ final class ClientProducer implements Producer {
         this.pool = new BatchPool(
                 config.batchBytes(),
                 config.bufferBytes(),
+                config.batchGrowth(),
                 codec,
                 context.connections().batchLimit());
         this.sender = new Sender(config, pool, context, this::onCompleted);
@@ -461,7 +462,7 @@ final class ClientProducer implements Producer {
 
     private void awaitMemory(PartitionQueue queue, int contentBytes, long deadlineNs) {
         try {
-            if (!agent.isOwnThread() && pool.await(contentBytes, clock, deadlineNs)) {
+            if (!agent.isOwnThread() && pool.await(contentBytes, queue.fillBytes(), clock, deadlineNs)) {
                 checkOpen();
                 return;
             }

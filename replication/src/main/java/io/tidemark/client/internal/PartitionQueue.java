@@ -19,6 +19,9 @@ final class PartitionQueue {
     /** The maximum batches in flight per partition. Brokers track the same number per producer. */
     static final int WINDOW_MAX = 5;
 
+    /** The number of full batches waiting to be sent at which new batches may grow. */
+    private static final int BACKLOG_MIN = 2;
+
     private final String topic;
     private final int partition;
     private final BatchPool pool;
@@ -34,6 +37,7 @@ final class PartitionQueue {
     private volatile boolean hasBatches;
 
     private volatile int segmentBytes = Integer.MAX_VALUE;
+    private volatile int fillBytes;
     private volatile boolean windowFull;
     private @Nullable PartitionQueue nextListed;
 
@@ -102,7 +106,9 @@ final class PartitionQueue {
             ready.addLast(open);
             open = null;
         }
-        final ProducerBatch batch = pool.tryAcquire(contentBytes, segmentBytes);
+        // Before the first acknowledgement, the leader's size limit may be unknown.
+        fillBytes = pool.fillBytes(contentBytes, segmentBytes, ready.size() >= BACKLOG_MIN && completedCount > 0);
+        final ProducerBatch batch = pool.tryAcquire(contentBytes, fillBytes);
         if (batch != null) {
             batch.begin(nowNs, Deadlines.after(nowNs, deliveryTimeoutNs));
             open = batch;
@@ -133,6 +139,11 @@ final class PartitionQueue {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Returns the size of the batch last requested from the pool. Thread-safe. */
+    int fillBytes() {
+        return fillBytes;
     }
 
     /** Whether the sender takes no batch until it has completed one, so that waking it is useless. Thread-safe. */

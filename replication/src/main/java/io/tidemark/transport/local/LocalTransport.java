@@ -44,9 +44,12 @@ public final class LocalTransport implements Transport {
         return network.poll() + pollLocal();
     }
 
-    @Override public int pollAfterPark() { return network.pollAfterPark() + pollLocal(); }
+    @Override
+    public int pollAfterPark() {
+        return network.pollAfterPark() + pollLocal();
+    }
 
-private int pollLocal() {
+    private int pollLocal() {
         int work = 0;
         for (int i = connections.size() - 1; i >= 0; i--) {
             ClientEnd connection = connections.get(i);

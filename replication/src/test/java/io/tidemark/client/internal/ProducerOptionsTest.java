@@ -99,7 +99,8 @@ class ProducerOptionsTest {
                         false,
                         Compression.GZIP,
                         3,
-                        null),
+                        null,
+                        false),
                 ProducerConfig.from(all));
         assertEquals(Duration.ofMillis(8), ClientConfig.from(all).requestTimeout());
         Map<String, Object> bad =
