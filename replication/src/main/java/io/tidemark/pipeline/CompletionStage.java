@@ -87,7 +87,9 @@ final class CompletionStage {
                 advanced.set(kept++, partition);
             }
         }
-        advanced.subList(kept, advanced.size()).clear();
+        while (advanced.size() > kept) {
+            advanced.remove(advanced.size() - 1);
+        }
         leaseRetryNs = kept == 0 ? NO_DEADLINE : nowNs + LEASE_RETRY_NS;
     }
 
