@@ -1,5 +1,7 @@
 package io.tidemark.log.core;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Tells maintenance that a log has changed. Thread-safe. An append pays for one load and no fence, so one that races
  * with {@link #clear} can go unnoticed until maintenance next checks all logs.
@@ -7,12 +9,24 @@ package io.tidemark.log.core;
 public final class MaintenanceFlag {
     private volatile boolean isSet = true;
 
-    MaintenanceFlag() {}
+    private volatile @Nullable MaintenanceFlag parent;
+
+    public MaintenanceFlag() {}
+
+    /** Sets another flag now, and whenever this one becomes set. */
+    public void reportTo(MaintenanceFlag other) {
+        parent = other;
+        other.set();
+    }
 
     /** Call after the change. */
     void set() {
         if (!isSet) {
             isSet = true;
+            final MaintenanceFlag other = parent;
+            if (other != null) {
+                other.set();
+            }
         }
     }
 

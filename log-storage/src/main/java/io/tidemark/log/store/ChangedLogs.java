@@ -16,6 +16,7 @@ final class ChangedLogs {
 
     private final List<Log> selected = new ArrayList<>();
     private final List<MaintenanceFlag> flags = new ArrayList<>();
+    private final MaintenanceFlag any = new MaintenanceFlag();
     private List<Log> known = List.of();
     private long allDueMs = Long.MIN_VALUE;
 
@@ -26,11 +27,15 @@ final class ChangedLogs {
             known = logs;
             flags.clear();
             logs.forEach(log -> flags.add(LogMaintenance.of(log).flag()));
+            flags.forEach(flag -> flag.reportTo(any));
         }
         selected.clear();
         if (logs.size() <= SMALL_STORE_LOGS || nowMs >= allDueMs) {
             allDueMs = nowMs + INTERVAL_MS;
             return logs;
+        }
+        if (!any.clear()) {
+            return selected;
         }
         for (int i = 0; i < flags.size(); i++) {
             if (flags.get(i).clear()) {

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreCleaner {
     private static final long CHECK_INTERVAL_MS = 1_000;
+    /** Larger stores are checked less often, which bounds the idle CPU use. */
+    private static final int LOGS_PER_INTERVAL = 500;
 
     private final long memoryBytes;
     private final long intervalMs;
@@ -66,7 +68,7 @@ public final class StoreCleaner {
                 log.cleaner().retryLater(e, nowMs);
             }
         }
-        checkAtMs = nowMs + intervalMs;
+        checkAtMs = nowMs + intervalMs * Math.max(1, logs.size() / LOGS_PER_INTERVAL);
         return work;
     }
 
