@@ -551,8 +551,8 @@ public final class Log implements AutoCloseable {
 
     /**
      * Lets compaction remove expired tombstones only below an offset. For a replica, pass the lowest {@link
-     * #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be lowered
-     * and is not stored. It starts at 0 if the log was opened with a retention limit; other logs start without one.
+     * #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be lowered.
+     * It starts at 0 if the log was opened with a retention limit; other logs start without one.
      * Thread-safe; does not block.
      *
      * @param offset exclusive, 0 or more
@@ -560,6 +560,14 @@ public final class Log implements AutoCloseable {
     public void limitTombstoneRemoval(long offset) {
         LogState.requireOffset(offset);
         state.setTombstoneLimit(offset);
+    }
+
+    /**
+     * Returns the highest {@linkplain #limitTombstoneRemoval limit} that compaction has applied, or 0. It is durable
+     * before a tombstone is removed, and is reset with {@link #cleanedOffset()}. Thread-safe; does not block.
+     */
+    public long appliedTombstoneLimit() {
+        return state.cleanerCheckpoint().tombstoneLimit();
     }
 
     /**

@@ -32,6 +32,7 @@ public final class ServedPartition {
         this.id = id;
         this.log = log;
         this.owner = owner;
+        compaction.onCleanedEverywhere(log.appliedTombstoneLimit());
     }
 
     /** Returns the opaque object passed to the constructor. */

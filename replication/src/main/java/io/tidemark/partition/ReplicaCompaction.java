@@ -21,7 +21,7 @@ public final class ReplicaCompaction {
         return tombstoneLimit;
     }
 
-    /** On the leader: applies the lowest cleaned offset of all replicas, and returns whether the limit rose. */
+    /** Applies an offset that all replicas have cleaned up to, and returns whether the limit rose. */
     public boolean onCleanedEverywhere(long offset) {
         boolean isHigher = offset > tombstoneLimit;
         tombstoneLimit = Math.max(tombstoneLimit, offset);

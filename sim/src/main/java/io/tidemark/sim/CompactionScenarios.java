@@ -26,6 +26,14 @@ final class CompactionScenarios {
     }
 
     void shouldCopyAgainAReplicaRestoredFromBeforeADeletion() {
+        restoreFromBeforeADeletion(false);
+    }
+
+    void shouldDetectARestoredReplicaAfterAllOthersRestarted() {
+        restoreFromBeforeADeletion(true);
+    }
+
+    private static void restoreFromBeforeADeletion(boolean restartsOthers) {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             CompactionWorkload map = new CompactionWorkload(scenario.cluster);
             List<Integer> all = map.state().assignment();
@@ -44,6 +52,10 @@ final class CompactionScenarios {
             scenario.kill(absent);
             scenario.cluster.oracle().onDirectoryReplaced(absent);
             absent.restore(copy);
+            if (restartsOthers) {
+                others.forEach(broker -> scenario.kill(scenario.cluster.broker(broker)));
+                others.forEach(broker -> scenario.restart(scenario.cluster.broker(broker)));
+            }
             scenario.restart(absent);
             map.check();
         }

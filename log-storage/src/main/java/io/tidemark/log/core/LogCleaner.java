@@ -46,13 +46,15 @@ public final class LogCleaner {
                 return null;
             }
             createCheckpoint();
+            final long tombstoneLimit = state.tombstoneLimit();
+            storeTombstoneLimit(tombstoneLimit);
             final long nowMs = state.storeClock().nowMs();
             final LogView view = state.view();
             final CompactionPolicy.Plan plan = CompactionPolicy.plan(
                     retention.facts(nowMs),
                     state.config(),
                     state.cleanerCheckpoint(),
-                    new CompactionPolicy.Limits(stableOffset(view), state.tombstoneLimit()),
+                    new CompactionPolicy.Limits(stableOffset(view), tombstoneLimit),
                     log.cleanedOffset() < forcedBelow,
                     nowMs);
             if (plan == null) {
@@ -64,6 +66,15 @@ public final class LogCleaner {
                     new KeyMap(memoryBytes, state.clock().nanoTime()),
                     batch -> state.transactions().isAborted(log, view.generation(), batch));
             return new CompactionPass(state, retention, closedSegments, filter, plan.tombstonesBelow());
+        }
+    }
+
+    /** Precedes the removal of tombstones, so that a restarted leader still detects a replica that missed them. */
+    private void storeTombstoneLimit(long limit) throws IOException {
+        final CleanerCheckpoint checkpoint = state.cleanerCheckpoint();
+        final long reached = Math.min(limit, checkpoint.cleanedOffset());
+        if (limit != Long.MAX_VALUE && reached > checkpoint.tombstoneLimit()) {
+            state.storeCleanerCheckpoint(checkpoint.withTombstoneLimit(reached));
         }
     }
 

@@ -10,18 +10,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The progress of compaction in one log. Losing it only repeats work and delays the removal of tombstones.
+ * The progress of compaction in one log.
  *
  * @param cleanedOffset the offset below which each key has at most one record
  * @param firstTombstone no tombstone lies below this offset; at most {@code cleanedOffset}
+ * @param tombstoneLimit replicas may have removed the tombstones below this offset; at most {@code cleanedOffset}
  * @param passes when the offsets from {@code firstTombstone} on were first compacted, oldest first
  */
-public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, List<Pass> passes) {
+public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, long tombstoneLimit, List<Pass> passes) {
     public static final String FILE_NAME = "tidemark.cleaner";
-    public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, List.of());
+    public static final CleanerCheckpoint EMPTY = new CleanerCheckpoint(0, 0, 0, List.of());
 
     private static final int PASSES_MAX = 32;
-    private static final Pattern HEAD = Pattern.compile("version=1\ncleanedOffset=(\\d+)\nfirstTombstone=(\\d+)\n");
+    private static final Pattern HEAD =
+            Pattern.compile("version=1\ncleanedOffset=(\\d+)\nfirstTombstone=(\\d+)\ntombstoneLimit=(\\d+)\n");
     private static final Pattern PASS = Pattern.compile("(\\d+):(-?\\d{1,18})");
 
     /** All offsets below {@code endOffset} had been compacted at this store time. */
@@ -53,7 +55,12 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, List<Pa
             }
             next.remove(densest);
         }
-        return new CleanerCheckpoint(endOffset, Math.min(firstKeptTombstone, endOffset), List.copyOf(next));
+        return new CleanerCheckpoint(
+                endOffset, Math.min(firstKeptTombstone, endOffset), tombstoneLimit, List.copyOf(next));
+    }
+
+    public CleanerCheckpoint withTombstoneLimit(long limit) {
+        return new CleanerCheckpoint(cleanedOffset, firstTombstone, limit, passes);
     }
 
     private static long spanAround(List<Pass> passes, int i) {
@@ -67,8 +74,8 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, List<Pa
         SmallFile.replaceSealed(
                 logDir.fileSystem(),
                 logDir.directory().resolve(FILE_NAME),
-                "version=1\ncleanedOffset=" + cleanedOffset + "\nfirstTombstone=" + firstTombstone + "\npasses=" + times
-                        + "\n");
+                "version=1\ncleanedOffset=" + cleanedOffset + "\nfirstTombstone=" + firstTombstone + "\ntombstoneLimit="
+                        + tombstoneLimit + "\npasses=" + times + "\n");
     }
 
     /**
@@ -86,6 +93,10 @@ public record CleanerCheckpoint(long cleanedOffset, long firstTombstone, List<Pa
                 .results()
                 .map(pass -> new Pass(SmallNumber.parse(pass.group(1)), Math.min(nowMs, Long.parseLong(pass.group(2)))))
                 .toList();
-        return new CleanerCheckpoint(SmallNumber.parse(head.group(1)), SmallNumber.parse(head.group(2)), passes);
+        return new CleanerCheckpoint(
+                SmallNumber.parse(head.group(1)),
+                SmallNumber.parse(head.group(2)),
+                SmallNumber.parse(head.group(3)),
+                passes);
     }
 }
