@@ -566,6 +566,7 @@ class LogRetentionTest {
             while (maintenance.isAlive() && maintenance.getState() != Thread.State.BLOCKED) {
                 Thread.onSpinWait();
             }
+            awaitStall(stalled);
             stalled.release();
             run(maintenance, false);
             run(owner, false);

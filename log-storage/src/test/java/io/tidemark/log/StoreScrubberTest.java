@@ -272,6 +272,7 @@ class StoreScrubberTest {
             starter.start();
             assertEquals(1, log.truncateTo(1));
             starter.join();
+            stalled.awaitStall();
             watcher.join();
             maintenance.join();
             assertFalse(log.isFailed());

@@ -6,12 +6,14 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** Blocks calls on selected files until released. Thread-safe. */
 public final class StalledFileSystem {
     /** The operation to block. */
     public enum Call {
+        /** Creating a file, directly or by a rename. */
         CREATE,
         FORCE,
         WRITE
@@ -31,6 +33,9 @@ public final class StalledFileSystem {
 
     public FileSystem fileSystem() {
         return proxy(FileSystem.class, (method, arguments) -> {
+            if (call == Call.CREATE && method.getName().equals("rename") && files.test((Path) arguments[1])) {
+                stall();
+            }
             if (!method.getName().equals("open")) {
                 return invoke(below, method, arguments);
             }
@@ -61,7 +66,9 @@ public final class StalledFileSystem {
 
     /** Waits until a call is blocked. */
     public void awaitStall() throws InterruptedException {
-        stalled.await();
+        if (!stalled.await(1, TimeUnit.MINUTES)) {
+            throw new AssertionError("no call was blocked: call=" + call);
+        }
     }
 
     /** Releases blocked and future calls. */
