@@ -211,7 +211,7 @@ final class DiskScenarios {
     // D-10: an isolated leader exceeds its retention size with uncommitted records.
     void shouldDeleteWhatRetentionDoesNotKeepWhenItIsCommitted() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
-            SimBroker a = scenario.leader();
+            SimBroker a = scenario.leadAsTheController();
             scenario.alter("retention.bytes", "1000");
             scenario.commit(5);
             scenario.isolate(a);

@@ -190,7 +190,7 @@ final class ElectionScenarios {
     // KIP-966: A returns after a power failure. The partition waits for B.
     void shouldNotElectAMemberThatMayHaveLostRecords() {
         try (Scenario scenario = new Scenario(3, 2, 1)) {
-            SimBroker a = scenario.leader();
+            SimBroker a = scenario.leadAsTheController();
             SimBroker b = scenario.replica(0, a);
             scenario.commit(5);
             scenario.runFor(SECOND_NS);

@@ -137,7 +137,7 @@ final class IsrScenarios {
     // I-08: B's join is stored, but the leader has no reply yet. Records that B lacks must not commit.
     void shouldCountAReplicaFromTheMomentItsJoinIsProposed() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
-            SimBroker a = scenario.leader();
+            SimBroker a = scenario.leadAsTheController();
             SimBroker b = scenario.replica(0, a);
             SimBroker c = scenario.replica(0, a, b);
             scenario.isolate(b);
@@ -165,7 +165,7 @@ final class IsrScenarios {
     // KIP-497: B's join is stored, the reply is lost, and B dies. The leader must resolve the outcome first.
     void shouldNotTakeAJoinOfUnknownOutcomeForRejected() {
         try (Scenario scenario = new Scenario(3, 3, 1)) {
-            SimBroker a = scenario.leader();
+            SimBroker a = scenario.leadAsTheController();
             SimBroker b = scenario.replica(0, a);
             SimBroker c = scenario.replica(0, a, b);
             scenario.isolate(b);

@@ -305,6 +305,25 @@ final class Scenario implements AutoCloseable {
         throw new IllegalStateException("every controller holds a replica: record=" + record());
     }
 
+    /** Restarts controllers until the leader is one, so that no other broker reports states to it. */
+    SimBroker leadAsTheController() {
+        for (int i = 0; i < 5 && leader() != controller(); i++) {
+            SimBroker controller = controller();
+            long term = cluster.oracle().controllerEpoch();
+            kill(controller);
+            await("another controller", () -> cluster.oracle().controllerEpoch() > term);
+            restart(controller);
+            runFor(SECOND_NS);
+            await(
+                    "all are in sync",
+                    () -> record().isr().size() == record().assignment().size());
+        }
+        if (leader() != controller()) {
+            throw new IllegalStateException("the leader is not the controller: record=" + record());
+        }
+        return leader();
+    }
+
     /** Kills brokers until the leader is not the controller, and waits for a full ISR. */
     void leadBesideTheController() {
         for (int i = 0; i < 5 && leader() == controller(); i++) {
