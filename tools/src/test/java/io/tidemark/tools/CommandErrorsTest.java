@@ -20,8 +20,8 @@ class CommandErrorsTest {
     void shouldExplainWrongUsage() {
         assertUsage("tidemark: missing command; see 'tidemark --help'");
         assertUsage(
-                "tidemark topic: missing command: create, list, describe, add-partitions, alter, "
-                        + "delete, reassign, elect-preferred or elect-unclean; see 'tidemark topic --help'",
+                "tidemark topic: missing command: create, list, describe, add-partitions, alter, delete, "
+                        + "delete-records, reassign, elect-preferred or elect-unclean; see 'tidemark topic --help'",
                 "topic");
         assertUsage("tidemark log: missing command: dump, verify or recover; see 'tidemark log --help'", "log");
         assertUsage("tidemark: Unmatched argument at index 0: 'nonsense'; see 'tidemark --help'", "nonsense");
