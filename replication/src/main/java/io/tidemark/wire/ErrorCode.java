@@ -104,7 +104,11 @@ public enum ErrorCode {
     /** The log does not end at the offset that a conditional append expects. */
     OFFSET_MISMATCH(47, false, "the log does not end at the expected offset"),
     /** The leader epoch that a conditional append requires has ended. */
-    FENCED_LEADER_EPOCH(48, false, "the required leader epoch has ended");
+    FENCED_LEADER_EPOCH(48, false, "the required leader epoch has ended"),
+    /** The login failed, or the broker requires one. */
+    AUTHENTICATION_FAILED(49, false, "the login failed, or the broker requires one"),
+    /** The caller lacks the right for this request. */
+    AUTHORIZATION_FAILED(50, false, "the caller lacks the right for this request");
 
     private static final ErrorCode[] CODES = values();
 
