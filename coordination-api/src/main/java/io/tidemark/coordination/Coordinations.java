@@ -1,15 +1,22 @@
 package io.tidemark.coordination;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** Opens a {@link Coordination}, selecting the back end by URI scheme. */
 public final class Coordinations {
+    /** Characters that a file name may have and a URI's path may not. */
+    private static final Pattern UNQUOTED = Pattern.compile("[\\h\"<>\\[\\]^`{|}]|%(?!\\p{XDigit}{2})");
+
     private Coordinations() {}
 
     /**
@@ -23,13 +30,13 @@ public final class Coordinations {
     }
 
     /**
-     * Parses a URI as {@link #open(String, CoordinationConfig)} does.
+     * Parses a URI as {@link #open(String, CoordinationConfig)} does. A {@code local:} path may contain spaces.
      *
      * @throws IllegalArgumentException if the string is not a URI
      */
     public static URI parse(String uri) {
         try {
-            return new URI(uri.equals("local:") ? "local:memory" : uri);
+            return new URI(uri.equals("local:") ? "local:memory" : quoteLocalPath(uri));
         } catch (URISyntaxException malformed) {
             throw new IllegalArgumentException("not a coordination URI: " + malformed.getReason()
                     + "; use a URI such as zk://host:2181/chroot or local:");
@@ -57,6 +64,15 @@ public final class Coordinations {
         }
         throw new IllegalArgumentException("no coordination back end serves this scheme: scheme=" + scheme + ", uri="
                 + withoutUserInfo(uri) + ", known=" + known + "; use a known scheme or add the back end's artifact");
+    }
+
+    private static String quoteLocalPath(String uri) {
+        if (!uri.toLowerCase(Locale.ROOT).startsWith("local:/")) {
+            return uri;
+        }
+        HexFormat percent = HexFormat.of().withPrefix("%");
+        return UNQUOTED.matcher(uri.strip())
+                .replaceAll(match -> percent.formatHex(match.group().getBytes(UTF_8)));
     }
 
     /** Avoids the context class loader, which in a container may not see the back ends. */

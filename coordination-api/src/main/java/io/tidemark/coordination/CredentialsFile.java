@@ -1,8 +1,8 @@
 package io.tidemark.coordination;
 
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TypedText;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Properties;
@@ -49,19 +49,16 @@ final class CredentialsFile {
     }
 
     private static Properties load(Path file) {
-        Properties lines = new Properties();
         try {
-            lines.load(new StringReader(SystemSeam.readSecret(file, Secret.FILE_SIZE_BYTES_MAX)));
+            return TypedText.properties(SystemSeam.readFile(file, Secret.FILE_SIZE_BYTES_MAX));
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
                     "credentials cannot be read: file=" + file.toAbsolutePath()
                             + "; check that the file exists, is readable, small, and UTF-8",
                     unreadable);
         } catch (IllegalArgumentException malformed) {
-            // Drop the cause: its message may quote the file.
-            throw unusable(file, "it has a malformed \\u escape");
+            throw unusable(file, String.valueOf(malformed.getMessage()));
         }
-        return lines;
     }
 
     private static IllegalArgumentException unusable(Path file, String why) {

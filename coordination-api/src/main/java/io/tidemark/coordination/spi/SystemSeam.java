@@ -2,8 +2,6 @@ package io.tidemark.coordination.spi;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,16 +39,13 @@ public final class SystemSeam {
     }
 
     /**
-     * Reads a small UTF-8 file.
+     * Reads a small UTF-8 or UTF-16 file, without its byte order mark.
      *
-     * @throws IOException if it is unreadable, larger than {@code sizeBytesMax} or not UTF-8; the message never quotes
+     * @throws IOException if it is unreadable, larger than {@code sizeBytesMax} or malformed; the message never quotes
      *     its contents
      */
     public static String readSecret(Path file, int sizeBytesMax) throws IOException {
-        return StandardCharsets.UTF_8
-                .newDecoder()
-                .decode(ByteBuffer.wrap(readFile(file, sizeBytesMax)))
-                .toString();
+        return TypedText.decodeStrictly(readFile(file, sizeBytesMax));
     }
 
     /**
