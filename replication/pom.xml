@@ -210,6 +210,7 @@
           <sourceFileIncludes>
             <sourceFileInclude>io/tidemark/broker/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/client/*.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/metrics/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/migration/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/wire/*.java</sourceFileInclude>
           </sourceFileIncludes>

@@ -13,6 +13,7 @@ module tidemark.replication {
 
     exports io.tidemark.broker;
     exports io.tidemark.client;
+    exports io.tidemark.metrics;
     exports io.tidemark.migration;
     exports io.tidemark.wire;
 }

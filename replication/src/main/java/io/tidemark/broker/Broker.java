@@ -1,8 +1,11 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.metrics.Metric;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +33,7 @@ public final class Broker implements AutoCloseable {
     private final int port;
     private final EmbeddedClients clients;
     private final BrokerMonitor monitor;
+    private final ClusterSampler sampler;
     private final Object closeLock = new Object();
     private boolean isClosed;
 
@@ -37,6 +41,13 @@ public final class Broker implements AutoCloseable {
         this.config = config;
         this.lifecycle = lifecycle;
         this.monitor = monitor;
+        this.sampler = new ClusterSampler(
+                config.brokerId(),
+                lifecycle.metrics()::image,
+                this::client,
+                task -> SystemSeams.newThread(BrokerAgents.threadName(config, "sampler"), task),
+                SystemSeams.nanoClock(),
+                SystemSeams.epochClock());
         this.port = port;
         this.clients = new EmbeddedClients(config, port, lifecycle.lanes());
     }
@@ -212,6 +223,17 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
+     * Returns a snapshot of all metrics, including the {@link #counters}. Never waits for the network, the disk or a
+     * lane, and also works on a failed or closed broker.
+     *
+     * <p>Consumer groups are sampled by a background thread that this method starts. They are missing from the first
+     * snapshot, and a few seconds old in later ones.
+     */
+    public List<Metric> metrics() {
+        return lifecycle.metrics().snapshot(state(), sampler);
+    }
+
+    /**
      * Performs a controlled shutdown. While still serving, the broker transfers its leaderships and leaves the ISRs,
      * for up to half of {@link BrokerConfig#closeTimeout}. It then fails pending requests, resigns as controller,
      * deregisters, flushes its logs and writes the clean shutdown marker.
@@ -240,6 +262,7 @@ public final class Broker implements AutoCloseable {
 
     private void stop(boolean isClean) {
         lifecycle.requireCloser();
+        sampler.close();
         clients.close(isClean);
         synchronized (closeLock) {
             if (!isClosed) {

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,6 +52,7 @@ final class BrokerLifecycle {
     private final List<RunningAgent> laneThreads = new ArrayList<>();
     private @Nullable RunningAgent conductorThread;
     private @Nullable AgentThread maintenanceThread;
+    private @Nullable BrokerMetrics metrics;
     private final List<AgentThread> syncThreads = new ArrayList<>();
 
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
@@ -77,6 +80,7 @@ final class BrokerLifecycle {
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
         BrokerAgents created = new BrokerAgents(config, opened, coordination, seams, monitor);
         agents = created;
+        metrics = new BrokerMetrics(config, created, nanoClock);
         startMaintenance(created);
         ConductorAgent conductor = created.conductor();
         // Lane 0 accepts connections for all lanes, so it starts last.
@@ -118,6 +122,10 @@ final class BrokerLifecycle {
     Map<String, Long> counters() {
         BrokerAgents current = agents;
         return current == null ? Map.of() : current.counters();
+    }
+
+    BrokerMetrics metrics() {
+        return Objects.requireNonNull(metrics, "the broker was not started");
     }
 
     List<LaneAgent> lanes() {

@@ -2,7 +2,9 @@ package io.tidemark.client;
 
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.log.JvmFlags;
+import io.tidemark.metrics.Metric;
 import java.time.Duration;
+import java.util.List;
 import java.util.Properties;
 
 /**
@@ -100,6 +102,14 @@ public interface Client extends AutoCloseable {
 
     /** Returns the admin interface, which is valid until the client is closed. */
     Admin admin();
+
+    /**
+     * Returns a snapshot of the metrics of this client's producers and consumers. Never blocks, and also works in a
+     * callback and after a close. The default method, which serves other implementations, returns none.
+     */
+    default List<Metric> metrics() {
+        return List.of();
+    }
 
     /**
      * Calls {@link #close(Duration)} with 5 seconds.

@@ -85,9 +85,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         commands.wakeUp(task);
     }
 
-    /** Sets a non-blocking task that receives the time in each duty cycle. Must be called before the thread starts. */
+    /** Adds a short task that receives the time in each duty cycle. Must be called before the thread starts. */
     public void eachCycle(LongConsumer task) {
-        eachCycle = task;
+        eachCycle = eachCycle.andThen(task);
     }
 
     @Override

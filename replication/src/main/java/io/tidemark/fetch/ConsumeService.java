@@ -314,6 +314,7 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, ErrorCode.STORAGE_ERROR);
             return true;
         }
+        partition.traffic().onConsumed(recordCount(partition.log, slice), slice.length());
         encode(consume, partition, ErrorCode.NONE);
         requester.connection().send(writer.buffer(), 0, writer.length(), slices, 1);
         requester.onSent();
@@ -327,6 +328,24 @@ public final class ConsumeService {
                 && log.read(slice.nextOffset(), maxBytes, highWatermark, ahead)) {
             ahead.transferTo(slice);
         }
+    }
+
+    /** Reads the batch headers only of a compacted log, whose offsets have gaps. */
+    private long recordCount(Log log, LogSlice slice) {
+        if (!log.config().cleanupPolicy().compacts()) {
+            return slice.nextOffset() - slice.baseOffset();
+        }
+        long records = 0;
+        int end = slice.index() + slice.length();
+        try {
+            for (int at = slice.index(); at < end; at += batch.sizeInBytes()) {
+                batch.wrap(slice.buffer(), at, end - at);
+                records += batch.recordCount();
+            }
+        } catch (InvalidBatchException corrupt) {
+            // The consumer detects and reports it.
+        }
+        return records;
     }
 
     private boolean hasNoRecords(LogSlice slice) {

@@ -307,6 +307,9 @@ public final class FetchService {
                 entry.fetchOffset,
                 entry.storage,
                 nowNs);
+        if (result == FetchCheck.OK) {
+            partition.followers().onFetch(entry.session.broker, entry.fetchOffset);
+        }
         return switch (result) {
             // A follower without space gets no data. The error makes it back off and report again.
             case OK -> entry.storage == ReplicaStorage.FULL ? ErrorCode.STORAGE_ERROR : ErrorCode.NONE;
@@ -430,6 +433,7 @@ public final class FetchService {
         } else {
             boolean reachedEnd = slices[sliceCount - 1].nextOffset() >= partition.log.logEndOffset();
             entry.session.window.onSent(entry, reachedEnd, nowNs);
+            partition.traffic().onSentToFollower(entry.payloadLength);
         }
         entry.armed = false;
         chosenBytes += entry.payloadLength;

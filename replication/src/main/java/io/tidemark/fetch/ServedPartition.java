@@ -1,6 +1,7 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.Log;
+import io.tidemark.metrics.internal.Traffic;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
@@ -22,6 +23,8 @@ public final class ServedPartition {
 
     private @Nullable PartitionLeader leader;
     private int leaderEpoch = -1;
+    private Traffic traffic = new Traffic();
+    private volatile FollowerOffsets followers = new FollowerOffsets(0);
     /** Whether {@link ConsumeService} lists the partition as having parked reads. */
     boolean listedParked;
 
@@ -43,6 +46,7 @@ public final class ServedPartition {
     /** Starts serving. The leader must already have begun the epoch. */
     public void lead(PartitionLeader newLeader, int epoch) {
         leader = newLeader;
+        followers = new FollowerOffsets(newLeader.epochStartOffset());
         leaderEpoch = epoch;
     }
 
@@ -59,6 +63,19 @@ public final class ServedPartition {
 
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    public Traffic traffic() {
+        return traffic;
+    }
+
+    public void countIn(Traffic ofTopic) {
+        traffic = ofTopic;
+    }
+
+    /** Returns the followers of the last epoch that this broker led. Thread-safe. */
+    public FollowerOffsets followers() {
+        return followers;
     }
 
     public ReplicaCompaction compaction() {

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.LogEpochs;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.fetch.ServedPartition;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 
 /**
@@ -44,6 +46,7 @@ final class AppendStage {
     private final PartitionMap<ServedPartition> served;
     private final LeaseRule lease;
     private final LaneCounters counters;
+    private final Supplier<ClusterImage> image;
     private final LaneFaults faults;
     private final CompactionGuard compaction;
     private final FullLogs fullLogs;
@@ -54,14 +57,14 @@ final class AppendStage {
     AppendStage(
             PartitionMap<LanePartition> partitions,
             PartitionMap<ServedPartition> served,
-            LeaseRule lease,
-            LaneCounters counters,
+            LaneContext context,
             LaneFaults faults,
             FullLogs fullLogs) {
         this.partitions = partitions;
         this.served = served;
-        this.lease = lease;
-        this.counters = counters;
+        this.lease = context.lease();
+        this.counters = context.counters();
+        this.image = context.image();
         this.faults = faults;
         this.compaction = new CompactionGuard(faults);
         this.fullLogs = fullLogs;
@@ -133,6 +136,7 @@ final class AppendStage {
         }
         LanePartition partition = partitions.remove(id);
         served.remove(id);
+        counters.metrics().onReleased(id);
         event.partition = partition;
         if (partition != null) {
             logs.remove(partition.log);
@@ -237,6 +241,9 @@ final class AppendStage {
                         producerId, producerEpoch, baseSequence, event.baseOffset, event.nextOffset, timestamp);
                 LaneCounters.add(counters.batchesAppended(), 1);
                 LaneCounters.add(counters.recordsAppended(), records);
+                if (event.source != null) {
+                    partition.served.traffic().onProduced(records, event.length);
+                }
                 if (event.localRequest != null) {
                     LaneCounters.add(counters.recordsAppendedLocal(), records);
                 }
@@ -269,6 +276,7 @@ final class AppendStage {
             partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
             event.appended = true;
             trackProducers(partition, buffer, event.index, event.length);
+            partition.served.traffic().onFetchedFromLeader(event.length);
         } catch (InvalidBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
             compaction.onRejectedBatch(event, partition, buffer);
@@ -433,6 +441,7 @@ final class AppendStage {
             partition = new LanePartition(assignment.id(), handle);
             partitions.put(partition.id, partition);
             served.put(partition.id, partition.served);
+            counters.metrics().onOpened(partition, image.get());
         }
         event.partition = partition;
         event.state = assignment.state();

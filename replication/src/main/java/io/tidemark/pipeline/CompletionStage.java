@@ -6,6 +6,7 @@ import io.tidemark.wire.MessageWriter;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
+import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ final class CompletionStage {
     private final Long2ObjectHashMap<InboundConnection> connections;
     private final LeaseRule lease;
     private final LaneCounters counters;
+    private final NanoClock clock;
     private final int pendingMax;
     private final MessageWriter writer = new MessageWriter();
     private final UnsafeBuffer forwarded = new UnsafeBuffer(new byte[0]);
@@ -33,6 +35,7 @@ final class CompletionStage {
         this.connections = connections;
         this.lease = context.lease();
         this.counters = context.counters();
+        this.clock = context.clock();
         this.pendingMax = context.config().limits().pendingMax();
     }
 
@@ -151,10 +154,14 @@ final class CompletionStage {
             return;
         }
         if (event.acks == AppendStage.ACKS_LEADER || isAcknowledged(event, partition)) {
+            if (event.acks == AppendStage.ACKS_ALL) {
+                recordCommit(event.baseOffset, event.receivedNs);
+            }
             acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset);
             return;
         }
-        partition.pending.add(source, event.correlationId, event.baseOffset, event.nextOffset, event.deadlineNs);
+        partition.pending.add(
+                source, event.correlationId, event.baseOffset, event.nextOffset, event.deadlineNs, event.receivedNs);
         pendingCount++;
         source.onParked();
         deadlineNs = Math.min(deadlineNs, event.deadlineNs);
@@ -183,10 +190,18 @@ final class CompletionStage {
             long correlationId = pending.correlationId(0);
             long baseOffset = pending.baseOffset(0);
             long nextOffset = pending.nextOffset(0);
+            recordCommit(baseOffset, pending.receivedNs(0));
             pending.removeFirst();
             pendingCount--;
             source.onUnparked();
             acknowledge(source, correlationId, baseOffset, nextOffset);
+        }
+    }
+
+    /** Reads the clock, because the lane's cached time would leave out the append. */
+    private void recordCommit(long baseOffset, long receivedNs) {
+        if (AppendConditions.outcome(baseOffset) == ErrorCode.NONE) {
+            counters.metrics().onCommitted(clock.nanoTime() - receivedNs);
         }
     }
 
@@ -288,6 +303,9 @@ final class CompletionStage {
             long baseOffset,
             long nextOffset,
             @Nullable String message) {
+        if (code != ErrorCode.NONE) {
+            counters.metrics().onProduceError();
+        }
         writer.produceReply()
                 .correlationId(correlationId)
                 .code(code.code())

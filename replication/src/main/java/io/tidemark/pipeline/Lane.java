@@ -93,7 +93,7 @@ final class Lane implements ReplicaSink {
         fetches = new FetchService(served, faults, context.counters().fetchReplies(), context.throttle());
         consumes = new ConsumeService(served, faults, config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, this);
-        append = new AppendStage(partitions, served, context.lease(), context.counters(), faults, fullLogs);
+        append = new AppendStage(partitions, served, context, faults, fullLogs);
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
         groups = new GroupService(this, context, faults);
@@ -417,6 +417,7 @@ final class Lane implements ReplicaSink {
 
     void onAccepted(InboundConnection connection) {
         connections.put(connection.connection().id(), connection);
+        context.counters().metrics().connections(connections.size());
     }
 
     /** The frame is valid only during the call. */
@@ -448,6 +449,7 @@ final class Lane implements ReplicaSink {
 
     void onInboundClosed(InboundConnection connection) {
         connections.remove(connection.connection().id());
+        context.counters().metrics().connections(connections.size());
         consumes.onClosed(connection);
         FetchSession session = connection.session();
         if (session != null) {

@@ -1,7 +1,13 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.transport.Transport;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.agrona.concurrent.Agent;
@@ -27,7 +33,7 @@ public final class LaneAgent implements Agent {
         this.ring = new LaneRing(context.config().limits().ringSize(), waker);
         this.proxy = new LaneProxy(ring);
         this.sync = new SyncAgent(
-                "sync-" + context.config().brokerId() + "-" + context.config().lane(), proxy);
+                "sync-" + context.config().brokerId() + "-" + context.config().lane(), proxy, context.clock());
     }
 
     /**
@@ -36,6 +42,15 @@ public final class LaneAgent implements Agent {
      */
     public SyncAgent sync() {
         return sync;
+    }
+
+    /** Thread-safe, and does not wait for the lane. {@code led} has the partitions that the broker leads. */
+    public void addMetrics(SnapshotBuilder snapshot, ClusterImage image, Map<PartitionId, PartitionState> led) {
+        LaneConfig config = context.config();
+        context.counters().metrics().addTo(snapshot, image, led);
+        snapshot.add(MetricName.FSYNC_LATENCY_SECONDS, sync.latency());
+        snapshot.add(MetricName.RING_USED_SLOTS, ring.usedSlots(), config.lane());
+        snapshot.add(MetricName.RING_CAPACITY_SLOTS, config.limits().ringSize(), config.lane());
     }
 
     public LaneProxy proxy() {
@@ -98,6 +113,7 @@ public final class LaneAgent implements Agent {
             if (current != null) {
                 current.close();
             }
+            context.counters().metrics().onClosed();
             waker.detach();
             address.completeExceptionally(new IllegalStateException("the lane is closed"));
         }

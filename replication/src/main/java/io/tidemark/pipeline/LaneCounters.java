@@ -19,6 +19,7 @@ public final class LaneCounters {
     private final AtomicLong producerPauses = new AtomicLong();
     private final AtomicLong partitionsFailed = new AtomicLong();
     private final AtomicLong backPressure = new AtomicLong();
+    private final LaneMetrics metrics = new LaneMetrics();
 
     public Map<String, Long> snapshot() {
         Map<String, Long> values = new TreeMap<>();
@@ -41,6 +42,10 @@ public final class LaneCounters {
         Map<String, Long> sums = new TreeMap<>();
         lanes.forEach(lane -> lane.snapshot().forEach((name, value) -> sums.merge(name, value, Long::sum)));
         return sums;
+    }
+
+    LaneMetrics metrics() {
+        return metrics;
     }
 
     AtomicLong isrShrinks() {

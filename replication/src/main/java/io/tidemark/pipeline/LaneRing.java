@@ -32,6 +32,11 @@ final class LaneRing {
         ring.publish(sequence);
     }
 
+    /** Thread-safe. */
+    long usedSlots() {
+        return ring.getBufferSize() - Math.max(0, ring.remainingCapacity());
+    }
+
     StagedRing stages() {
         return stages;
     }

@@ -15,6 +15,7 @@ final class PendingReplies {
     private long[] baseOffsets = new long[0];
     private long[] nextOffsets = new long[0];
     private long[] deadlinesNs = new long[0];
+    private long[] receivedTimesNs = new long[0];
     private int head;
     private int size;
 
@@ -23,7 +24,13 @@ final class PendingReplies {
     }
 
     /** Inserts in order. Only a retry of a pending batch is inserted before the tail. */
-    void add(InboundConnection source, long correlationId, long baseOffset, long nextOffset, long deadlineNs) {
+    void add(
+            InboundConnection source,
+            long correlationId,
+            long baseOffset,
+            long nextOffset,
+            long deadlineNs,
+            long receivedNs) {
         if (size == sources.length) {
             grow();
         }
@@ -38,6 +45,7 @@ final class PendingReplies {
         baseOffsets[slot] = baseOffset;
         nextOffsets[slot] = nextOffset;
         deadlinesNs[slot] = deadlineNs;
+        receivedTimesNs[slot] = receivedNs;
         size++;
     }
 
@@ -70,6 +78,10 @@ final class PendingReplies {
         return deadlinesNs[slot(index)];
     }
 
+    long receivedNs(int index) {
+        return receivedTimesNs[slot(index)];
+    }
+
     void removeFirst() {
         sources[head] = null;
         head = slot(1);
@@ -94,6 +106,7 @@ final class PendingReplies {
         baseOffsets[to] = baseOffsets[from];
         nextOffsets[to] = nextOffsets[from];
         deadlinesNs[to] = deadlinesNs[from];
+        receivedTimesNs[to] = receivedTimesNs[from];
     }
 
     private void grow() {
@@ -104,6 +117,7 @@ final class PendingReplies {
         baseOffsets = Arrays.copyOf(baseOffsets, capacity);
         nextOffsets = Arrays.copyOf(nextOffsets, capacity);
         deadlinesNs = Arrays.copyOf(deadlinesNs, capacity);
+        receivedTimesNs = Arrays.copyOf(receivedTimesNs, capacity);
         // The ring was full: move the wrapped entries behind the end of the old arrays.
         for (int i = 0; i < head; i++) {
             copy(i, oldCapacity + i);

@@ -35,6 +35,7 @@ final class ReplicationEvent {
     int leaderEpoch;
 
     int acks;
+    long receivedNs;
     long deadlineNs;
 
     /** The time that an offsets request looks up; negative for none. */

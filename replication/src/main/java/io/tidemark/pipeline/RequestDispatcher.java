@@ -211,7 +211,8 @@ final class RequestDispatcher {
         event.type = EventType.PRODUCE;
         event.source = source;
         int waitMs = Math.min(Math.max(0, timeoutMs), PRODUCE_WAIT_MAX_MS);
-        event.deadlineNs = lane.nowNs() + waitMs * MILLISECOND_NS;
+        event.receivedNs = lane.nowNs();
+        event.deadlineNs = event.receivedNs + waitMs * MILLISECOND_NS;
         event.buffer = frame.buffer();
         event.index = frame.payloadIndex();
         event.length = frame.payloadLength();

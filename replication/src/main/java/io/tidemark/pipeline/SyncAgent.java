@@ -2,10 +2,12 @@ package io.tidemark.pipeline;
 
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.metrics.internal.LatencyRecorder;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,8 @@ public final class SyncAgent implements Agent {
 
     private final String name;
     private final LaneProxy lane;
+    private final NanoClock clock;
+    private final LatencyRecorder latency = new LatencyRecorder();
     private final OneToOneConcurrentArrayQueue<LanePartition> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_MAX);
     /** Requests that found no free file descriptor. */
     private final Queue<LanePartition> deferred = new ArrayDeque<>();
@@ -36,9 +40,10 @@ public final class SyncAgent implements Agent {
     private @Nullable LanePartition completed;
     private @Nullable Throwable failure;
 
-    SyncAgent(String name, LaneProxy lane) {
+    SyncAgent(String name, LaneProxy lane, NanoClock clock) {
         this.name = name;
         this.lane = lane;
+        this.clock = clock;
     }
 
     /** Sets the thread-safe task that wakes this agent. Call before the agent runs. */
@@ -71,6 +76,10 @@ public final class SyncAgent implements Agent {
         return requests.get() != replies.get();
     }
 
+    LatencyRecorder latency() {
+        return latency;
+    }
+
     void wake() {
         wakeUp.run();
     }
@@ -96,7 +105,12 @@ public final class SyncAgent implements Agent {
     private void fsync(LanePartition partition) {
         failure = null;
         try {
+            boolean isDirty = partition.log.flushedOffset() < partition.log.logEndOffset();
+            long startNs = clock.nanoTime();
             partition.log.flush();
+            if (isDirty) {
+                latency.record(clock.nanoTime() - startNs);
+            }
         } catch (StorageException | IllegalStateException | InternalError e) {
             if (NoDescriptorException.explains(e) && !partition.log.isFailed()) {
                 deferred.add(partition);

@@ -27,6 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.fetch",
             "io.tidemark.group",
             "io.tidemark.metadata",
+            "io.tidemark.metrics",
             "io.tidemark.migration",
             "io.tidemark.partition",
             "io.tidemark.pipeline",

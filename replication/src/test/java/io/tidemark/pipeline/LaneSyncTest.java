@@ -214,7 +214,7 @@ class LaneSyncTest extends LaneFixture {
     @Test
     void shouldFsyncMoreLogsThanTheAgentHasRoomFor() {
         LaneProxy closed = new LaneProxy(new LaneRing(8, new LaneWaker()));
-        SyncAgent agent = new SyncAgent("sync", closed);
+        SyncAgent agent = new SyncAgent("sync", closed, () -> 0);
         PartitionId pid = fsynced(0);
         LaneNode node = cluster.node(1);
         LogHandle handle = new LogHandle(node.log(pid), new ProducerTable(), -1, new PartitionGauge());

@@ -33,7 +33,7 @@ class PendingRepliesTest {
                     cluster.node(1).context(),
                     ring,
                     cluster.network.open("beside"),
-                    new SyncAgent("sync", new LaneProxy(ring)));
+                    new SyncAgent("sync", new LaneProxy(ring), () -> 0));
             InboundConnection source = new InboundConnection(lane, client.connection(), 1);
             PendingReplies pending = new PendingReplies();
             List<Waiting> model = new ArrayList<>();
@@ -64,7 +64,13 @@ class PendingRepliesTest {
             place--;
         }
         model.add(place, waiting);
-        pending.add(source, waiting.correlationId(), waiting.nextOffset() - 1, waiting.nextOffset(), 5);
+        pending.add(
+                source,
+                waiting.correlationId(),
+                waiting.nextOffset() - 1,
+                waiting.nextOffset(),
+                5,
+                -waiting.correlationId());
     }
 
     private static void assertSame(PendingReplies pending, List<Waiting> model, String where) {
@@ -73,6 +79,7 @@ class PendingRepliesTest {
         for (int i = 0; i < model.size(); i += step) {
             assertEquals(model.get(i).correlationId(), pending.correlationId(i), where);
             assertEquals(model.get(i).nextOffset(), pending.nextOffset(i), where);
+            assertEquals(-model.get(i).correlationId(), pending.receivedNs(i), where);
         }
     }
 }

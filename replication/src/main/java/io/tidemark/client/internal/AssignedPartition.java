@@ -4,13 +4,14 @@ import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a partition assigned to a consumer.
  *
  * <p>The consumer thread owns the position and generation. The client thread owns the members with "fetch" in their
- * name. The resolved start offset and the chunk count are shared.
+ * name. The resolved start offset, the chunk count and the inputs of the lag are shared.
  */
 final class AssignedPartition {
     /** Placeholder for the log start offset until it is resolved. */
@@ -35,6 +36,8 @@ final class AssignedPartition {
     private final int partition;
     private final AtomicInteger chunks = new AtomicInteger();
     private volatile @Nullable Resolved resolved;
+    private final AtomicLong publishedPosition = new AtomicLong(NO_POSITION);
+    private final AtomicLong highWatermark = new AtomicLong(-1);
 
     // Consumer thread only.
     private int generation;
@@ -116,6 +119,25 @@ final class AssignedPartition {
         return Math.max(FetchedEpochs.NO_EPOCH, epoch);
     }
 
+    /** Makes the position visible to {@link #lag}. */
+    void publishPosition() {
+        publishedPosition.setRelease(position);
+    }
+
+    /** Sets the leader's high watermark, or -1 if it is unknown. */
+    void fetchedHighWatermark(long offset) {
+        highWatermark.setRelease(offset);
+    }
+
+    /** Returns the distance from the position to the high watermark, or -1 if either is unknown. Thread-safe. */
+    long lag() {
+        final long end = highWatermark.get();
+        final long published = publishedPosition.get();
+        final Resolved start = resolved;
+        final long next = published < 0 && start != null ? start.offset : published;
+        return end < 0 || next < 0 ? -1 : Math.max(0, end - next);
+    }
+
     boolean isPaused() {
         return paused;
     }
@@ -138,6 +160,7 @@ final class AssignedPartition {
     int seek(long offset) {
         position = offset;
         failure = null;
+        publishPosition();
         return ++generation;
     }
 
@@ -150,6 +173,7 @@ final class AssignedPartition {
         fetchTopicGone = false;
         fetchTopicId = null;
         fetchedEpochs.clear();
+        fetchedHighWatermark(-1);
     }
 
     /**
@@ -230,6 +254,7 @@ final class AssignedPartition {
 
     /** Stops fetching until the next seek. */
     void fetchStop() {
+        fetchedHighWatermark(-1);
         fetchStopped = true;
         fetchWaiting = false;
     }

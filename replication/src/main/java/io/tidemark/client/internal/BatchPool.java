@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.metrics.internal.Counter;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
@@ -30,7 +31,7 @@ final class BatchPool {
     private final ArrayDeque<ProducerBatch> free = new ArrayDeque<>();
     private final ArrayDeque<ProducerBatch> freeGrown = new ArrayDeque<>();
     private final BatchLimit limit;
-    private int inUse;
+    private final Counter inUse = new Counter();
 
     /** A thread that waits for a large batch. It goes first, because smaller requests could starve it. */
     private @Nullable Thread reservedFor;
@@ -64,17 +65,25 @@ final class BatchPool {
             }
             ProducerBatch batch = isPooled(capacity) ? freeList(capacity).pollFirst() : null;
             if (batch == null) {
-                while (free.size() + GROWTH * freeGrown.size() > batchesMax - inUse - weight(capacity)) {
+                while (free.size() + (long) GROWTH * freeGrown.size() > batchesMax - inUse.get() - weight(capacity)) {
                     (free.isEmpty() ? freeGrown : free).removeLast().free();
                 }
                 batch = new ProducerBatch(capacity, codec);
             }
-            inUse += weight(capacity);
+            inUse.add(weight(capacity));
             batch.fillTo(fillBytes);
             return batch;
         } finally {
             lock.unlock();
         }
+    }
+
+    long usedBytes() {
+        return inUse.get() * batchBytes;
+    }
+
+    long capacityBytes() {
+        return (long) batchesMax * batchBytes;
     }
 
     int brokerLimitBytes() {
@@ -101,7 +110,8 @@ final class BatchPool {
     }
 
     private boolean isAvailable(int capacity) {
-        return weight(capacity) <= batchesMax - inUse && (reservedFor == null || reservedFor == Thread.currentThread());
+        return weight(capacity) <= batchesMax - inUse.get()
+                && (reservedFor == null || reservedFor == Thread.currentThread());
     }
 
     /** Waits until a batch may be available. Returns false on timeout. {@link #stopWaiting} must follow. */
@@ -149,7 +159,7 @@ final class BatchPool {
     void recycle(ProducerBatch batch) {
         lock.lock();
         try {
-            inUse -= weight(batch.capacity());
+            inUse.add(-weight(batch.capacity()));
             if (closed || !isPooled(batch.capacity())) {
                 batch.free();
             } else {

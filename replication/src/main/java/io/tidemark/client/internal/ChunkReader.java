@@ -141,6 +141,7 @@ final class ChunkReader {
             return false;
         }
         source.failure(null);
+        final int deliveredBefore = deliveredCount;
         try {
             while (chunk.readIndex() < chunk.length()) {
                 if (mustStop(chunk) || !deliverBatch(chunk, inPlace, handler)) {
@@ -153,6 +154,7 @@ final class ChunkReader {
             if (deliveredCount > 0) {
                 return false;
             }
+            agent.metrics().onConsumeFailed();
             // Discard and refetch: a retry or another replica may return intact data.
             assignment.seek(source, source.position(), source.epoch());
             if (e instanceof MissingCodecException missing) {
@@ -167,6 +169,8 @@ final class ChunkReader {
             if (inPlace) {
                 chunk.unpin();
             }
+            source.publishPosition();
+            agent.metrics().onConsumed(deliveredCount - deliveredBefore);
         }
     }
 

@@ -78,6 +78,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final CompletableFuture<Context> started = new CompletableFuture<>();
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private final AtomicInteger progress = new AtomicInteger();
+    private final ClientMetrics metrics = new ClientMetrics();
     private volatile boolean progressWanted;
     private volatile boolean draining;
     private volatile @Nullable Transport transport;
@@ -107,6 +108,10 @@ final class ClientAgent implements Agent, IdleStrategy {
     /** Enables finding brokers again after all known addresses have failed. Thread-safe. */
     void discoverWith(BrokerDiscovery source) {
         execute(() -> discovery = source);
+    }
+
+    ClientMetrics metrics() {
+        return metrics;
     }
 
     ClusterBinding cluster() {
@@ -462,12 +467,18 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     /** Registers a producer. Thread-safe. */
     void add(ClientProducer producer) {
-        execute(() -> producers.add(producer));
+        execute(() -> {
+            producers.add(producer);
+            metrics.pools().add(producer.sender().pool());
+        });
     }
 
     /** Registers a consumer. Thread-safe. */
     void add(ClientConsumer consumer) {
-        execute(() -> consumers.add(consumer));
+        execute(() -> {
+            consumers.add(consumer);
+            metrics.fetchers().add(consumer.fetcher());
+        });
     }
 
     /** Lets the consumers finish their commits and leave their groups before the client stops. Thread-safe. */

@@ -500,6 +500,10 @@ final class ClientConsumer implements Consumer {
         return group == null ? fetcher.idleNs() : Math.min(fetcher.idleNs(), group.idleNs());
     }
 
+    Fetcher fetcher() {
+        return fetcher;
+    }
+
     boolean hasEnded() {
         return ended.isDone();
     }
@@ -511,6 +515,7 @@ final class ClientConsumer implements Consumer {
         if (group != null) {
             group.end(reason);
         }
+        context.agent().metrics().fetchers().remove(fetcher);
         ended.complete(true);
     }
 }

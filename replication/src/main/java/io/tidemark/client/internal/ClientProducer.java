@@ -419,6 +419,7 @@ final class ClientProducer implements Producer {
                     agent.awaitFreshTopic(topic, needed, blockTimeoutNs);
                 }
             } catch (UnknownTopicException e) {
+                agent.metrics().onSendFailed(1);
                 callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
                 return null;
             }
@@ -473,6 +474,7 @@ final class ClientProducer implements Producer {
                     + ", partition=" + queue.partition() + "; the record was not sent");
         }
         checkOpen();
+        agent.metrics().onSendFailed(1);
         throw new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
                 + config.blockTimeout() + "; send more slowly, or raise bufferBytes"

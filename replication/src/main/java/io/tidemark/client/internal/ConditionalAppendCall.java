@@ -139,6 +139,9 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
 
     @Override
     void send(BrokerConnection connection, long correlationId, MessageWriter writer, long untilNs) {
+        if (attempts > 0) {
+            context.agent().metrics().onSendRetried();
+        }
         attempts++;
         openAttempts++;
         final long replyByNs = Deadlines.after(context.clock().nanoTime(), context.requestTimeoutNs());

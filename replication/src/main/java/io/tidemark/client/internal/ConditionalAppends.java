@@ -40,6 +40,7 @@ final class ConditionalAppends {
             ConditionalBatch batch,
             ConditionalAppendCall call,
             int bytes,
+            long createdNs,
             CompletableFuture<RecordPosition> result,
             CountDownLatch done) {}
 
@@ -60,15 +61,17 @@ final class ConditionalAppends {
     CompletableFuture<RecordPosition> add(ConditionalBatch batch) {
         final int bytes = Math.min(memoryBytes, batch.bytes());
         if (!reserve(bytes)) {
+            context.agent().metrics().onSendFailed(batch.builder().recordCount());
             batch.free();
             throw new BackPressureException("timed out or interrupted waiting for buffer memory: " + batch
                     + ", bufferBytes=" + config.bufferBytes() + "; append more slowly, or raise bufferBytes");
         }
-        final long deadlineNs =
-                Deadlines.after(context.clock().nanoTime(), Deadlines.durationNs(config.deliveryTimeout()));
+        final long nowNs = context.clock().nanoTime();
+        final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
         final ConditionalAppendCall call =
                 new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
-        final Append append = new Append(batch, call, bytes, new SendFuture(context.agent()), new CountDownLatch(1));
+        final Append append =
+                new Append(batch, call, bytes, nowNs, new SendFuture(context.agent()), new CountDownLatch(1));
         incomplete.add(append);
         try {
             context.agent().execute(() -> enqueue(append));
@@ -117,11 +120,16 @@ final class ConditionalAppends {
     }
 
     private void complete(Append append, @Nullable RecordPosition position, @Nullable Throwable failure) {
+        final ClientMetrics metrics = context.agent().metrics();
+        final int records = append.batch.builder().recordCount();
+        final int length = append.batch.builder().length();
         append.batch.free();
         memory.release(append.bytes);
         if (failure == null) {
+            metrics.onSent(records, length, context.clock().nanoTime() - append.createdNs);
             append.result.complete(Objects.requireNonNull(position));
         } else {
+            metrics.onSendFailed(records);
             append.result.completeExceptionally(append.call.withOutcome(failure));
         }
         incomplete.remove(append);

@@ -69,6 +69,7 @@ final class DeferredSends {
     /** Runs {@code append} once the partition is known, or fails the callback. */
     void add(String topic, int partition, int contentBytes, OffsetCallback callback, Runnable append) {
         if (bytes >= bytesMax) {
+            agent.metrics().onSendFailed(1);
             throw new BackPressureException("too many records are waiting for metadata: topic=" + topic
                     + ", bufferBytes=" + bytesMax + "; the record was not sent");
         }
@@ -100,10 +101,12 @@ final class DeferredSends {
         List.copyOf(lookups.values()).forEach(lookup -> lookup.completeExceptionally(failure));
     }
 
-    private static void fail(String topic, OffsetCallback callback, @Nullable Throwable cause) {
+    private void fail(String topic, OffsetCallback callback, @Nullable Throwable cause) {
         final TidemarkException failure = cause instanceof TidemarkException known
                 ? known
                 : new TidemarkException(ErrorCode.INTERNAL, "the record was not sent: topic=" + topic, cause);
+        // Back pressure is counted where it is thrown.
+        agent.metrics().onSendFailed(failure instanceof BackPressureException ? 0 : 1);
         try {
             callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, failure);
         } catch (Throwable e) {

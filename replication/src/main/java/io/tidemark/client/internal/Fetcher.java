@@ -8,6 +8,8 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -15,6 +17,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
@@ -51,7 +54,7 @@ final class Fetcher {
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final RecordBatch batch = new RecordBatch();
-    private List<AssignedPartition> partitions = List.of();
+    private volatile List<AssignedPartition> partitions = List.of();
     private long nowNs;
     private long detachAtNs;
     private long warnAtNs;
@@ -108,6 +111,21 @@ final class Fetcher {
     /** Returns how long the client thread may park before this fetcher has work. */
     long idleNs() {
         return idleNs;
+    }
+
+    /** Thread-safe. */
+    void addMetrics(SnapshotBuilder snapshot) {
+        if (!chunks.isOpen()) {
+            return;
+        }
+        chunks.forEach(chunk -> snapshot.add(MetricName.CONSUMER_BUFFER_USED_BYTES, chunk.length()));
+        final String group = Objects.requireNonNullElse(config.groupId(), "");
+        for (AssignedPartition partition : partitions) {
+            final long lag = partition.lag();
+            if (lag >= 0) {
+                snapshot.max(MetricName.CONSUMER_LAG_RECORDS, lag, group, partition.topic(), partition.partition());
+            }
+        }
     }
 
     private void warnIfStalled() {
@@ -245,10 +263,13 @@ final class Fetcher {
         }
     }
 
-    private void onRecords(AssignedPartition partition, Frame frame) {
+    private void onRecords(AssignedPartition partition, Frame frame, long sentNs) {
         final ConsumeReplyDecoder reply =
                 reader.consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.NONE) {
+            partition.fetchedHighWatermark(reply.highWatermark());
+        }
         if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
@@ -262,13 +283,13 @@ final class Fetcher {
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
         } else if (frame.payloadLength() > 0 || frame.lease() != null) {
-            take(partition, frame);
+            take(partition, frame, sentNs);
         } else {
             partition.fetchedTo(partition.fetchOffset());
         }
     }
 
-    private void take(AssignedPartition partition, Frame frame) {
+    private void take(AssignedPartition partition, Frame frame, long sentNs) {
         final LogSlice lease = frame.lease();
         final long next;
         try {
@@ -285,6 +306,8 @@ final class Fetcher {
             onError(partition, ErrorCode.CORRUPT_BATCH, "batches end at offset " + next);
             return;
         }
+        final int bytes = lease == null ? frame.payloadLength() : lease.length();
+        context.agent().metrics().onFetched(bytes, context.clock().nanoTime() - sentNs);
         partition.fetchedTo(next);
         partition.chunks().incrementAndGet();
         chunks.add(lease == null ? copy(partition, frame) : FetchedChunk.leased(partition, lease));
@@ -330,6 +353,7 @@ final class Fetcher {
         if (code.retriable() || code == ErrorCode.INTERNAL) {
             context.metadata().refresh();
             lastFailure = code + ": " + text;
+            context.agent().metrics().onFetchRetried();
             partition.fetchLater(Deadlines.after(nowNs, RETRY_PAUSE_NS));
         } else {
             stop(
@@ -345,6 +369,7 @@ final class Fetcher {
     }
 
     private void stop(AssignedPartition partition, TidemarkException failure) {
+        context.agent().metrics().onConsumeFailed();
         partition.fetchStop();
         partition.chunks().incrementAndGet();
         chunks.add(FetchedChunk.failed(partition, failure));
@@ -355,6 +380,7 @@ final class Fetcher {
         private final AssignedPartition partition;
         private final int generation;
         private final boolean resolve;
+        private final long sentNs = nowNs;
 
         Request(AssignedPartition partition, int generation, boolean resolve) {
             this.partition = partition;
@@ -370,7 +396,7 @@ final class Fetcher {
             if (resolve) {
                 onOffsets(partition, frame);
             } else {
-                onRecords(partition, frame);
+                onRecords(partition, frame, sentNs);
             }
         }
 

@@ -231,6 +231,14 @@ final class ProducerBatch {
         failure = reason;
     }
 
+    void countIn(ClientMetrics metrics, long nowNs) {
+        if (failure == null) {
+            metrics.onSent(recordCount(), length(), nowNs - createdNs);
+        } else {
+            metrics.onSendFailed(recordCount());
+        }
+    }
+
     /** Invokes the callbacks. No lock may be held. */
     void complete(String topic, int partition, ClientAgent agent) {
         // A late reply must not match the batch after it is reused.

@@ -88,6 +88,10 @@ final class Sender {
         }
     }
 
+    BatchPool pool() {
+        return pool;
+    }
+
     /** Whether every record is completed. */
     boolean isIdle() {
         return active.isEmpty() && newlyListed.get() == null;
@@ -250,6 +254,9 @@ final class Sender {
                 .leaderEpoch(-1)
                 .acks(config.acks().code())
                 .timeoutMs((int) Math.max(1, Math.min(Integer.MAX_VALUE, leftNs / 1_000_000L)));
+        if (batch.wasSent()) {
+            agent.metrics().onSendRetried();
+        }
         final long attempt = batch.markSent();
         final ReplyHandler handler = config.acks() == Acks.NONE ? null : new Attempt(queue, batch, attempt);
         connection.request(
@@ -345,6 +352,7 @@ final class Sender {
         }
         final int count = settled.size();
         for (int i = 0; i < count; i++) {
+            settled.get(i).countIn(agent.metrics(), nowNs);
             settled.get(i).complete(queue.topic(), queue.partition(), agent);
             pool.recycle(settled.get(i));
         }
@@ -385,6 +393,7 @@ final class Sender {
         }
         active.clear();
         pool.close();
+        agent.metrics().pools().remove(pool);
     }
 
     private void onReply(PartitionQueue queue, ProducerBatch batch, Frame frame) {

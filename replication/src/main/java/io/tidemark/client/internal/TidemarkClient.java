@@ -10,6 +10,7 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.metrics.Metric;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportFactory;
 import java.time.Duration;
@@ -131,6 +132,15 @@ public final class TidemarkClient implements Client {
     @Override
     public Admin admin() {
         return admin;
+    }
+
+    @Override
+    public List<Metric> metrics() {
+        return agent.metrics().snapshot();
+    }
+
+    ClientAgent.Context context() {
+        return context;
     }
 
     @Override

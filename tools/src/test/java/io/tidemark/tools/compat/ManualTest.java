@@ -66,7 +66,10 @@ final class ManualTest {
         List<String> groups = find("command tidemark (.+) \\S+ --help", names);
         commands.removeAll(groups);
 
-        assertEquals(new TreeSet<>(find("(?m)^counter (.+)", names)), firstColumn(page("METRICS.md")));
+        assertEquals(
+                new TreeSet<>(find("(?m)^counter (.+)", names)),
+                firstColumn(find("(?s)## Failures(.*)## Clients", page("METRICS.md"))
+                        .get(0)));
         assertEquals(commands, firstColumn(page("CLI.md")));
     }
 

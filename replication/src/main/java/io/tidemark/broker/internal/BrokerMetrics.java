@@ -1,0 +1,113 @@
+package io.tidemark.broker.internal;
+
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerState;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.metrics.Metric;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.wire.GroupsTopic;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.agrona.concurrent.NanoClock;
+
+/** Builds snapshots from what a broker's threads have published. Thread-safe. */
+public final class BrokerMetrics {
+    private final int brokerId;
+    private final BrokerAgents agents;
+    private final DiskSpace disk;
+
+    /** Must be called before the maintenance thread starts. */
+    public BrokerMetrics(BrokerConfig config, BrokerAgents agents, NanoClock clock) {
+        this.brokerId = config.brokerId();
+        this.agents = agents;
+        this.disk = new DiskSpace(config.dataDirectory(), clock.nanoTime());
+        agents.maintenance().eachCycle(disk::onTime);
+    }
+
+    public ClusterImage image() {
+        return agents.conductor().image();
+    }
+
+    public List<Metric> snapshot(BrokerState state, ClusterSampler sampler) {
+        SnapshotBuilder snapshot = new SnapshotBuilder();
+        Map<String, Long> counters = agents.counters();
+        for (MetricName name : MetricName.values()) {
+            Long value = counters.get(name.key());
+            if (value != null) {
+                snapshot.add(name, value);
+            }
+        }
+        ClusterImage image = image();
+        snapshot.add(MetricName.BROKER_RUNNING, state.isRunning() ? 1 : 0);
+        snapshot.add(MetricName.CONTROLLER_ACTIVE, state.isRunning() && image.controllerBroker() == brokerId ? 1 : 0);
+        snapshot.add(MetricName.CONTROLLER_EPOCH, image.controllerEpoch());
+        snapshot.add(MetricName.DISK_LOW, agents.store().isLowOnSpace() ? 1 : 0);
+        disk.addTo(snapshot);
+
+        Map<PartitionId, PartitionState> led = new HashMap<>();
+        // The metadata of a broker that is not registered may be outdated.
+        if (state.isRunning()) {
+            snapshot.add(MetricName.BROKERS_REGISTERED, image.brokers().size());
+            snapshot.add(MetricName.PARTITIONS_OFFLINE, 0);
+            image.forEachPartition((id, known) -> {
+                int leader = known.state().leader().broker();
+                if (leader == brokerId) {
+                    led.put(id, known.state());
+                } else if (!image.brokers().containsKey(leader)) {
+                    snapshot.add(MetricName.PARTITIONS_OFFLINE, 1);
+                }
+            });
+        }
+        addLeaderships(snapshot, led.values());
+        agents.lanes().forEach(lane -> lane.addMetrics(snapshot, image, led));
+        addGroups(snapshot, image, led.keySet(), sampler);
+        return snapshot.build();
+    }
+
+    private static void addLeaderships(SnapshotBuilder snapshot, Collection<PartitionState> led) {
+        int underReplicated = 0;
+        int underMinIsr = 0;
+        for (PartitionState state : led) {
+            underReplicated += state.isr().size() < state.assignment().size() ? 1 : 0;
+            underMinIsr += state.hasMinIsr() ? 0 : 1;
+        }
+        snapshot.add(MetricName.PARTITIONS_LED, led.size());
+        snapshot.add(MetricName.PARTITIONS_UNDER_REPLICATED, underReplicated);
+        snapshot.add(MetricName.PARTITIONS_UNDER_MIN_ISR, underMinIsr);
+    }
+
+    /** The sample may be older than a change of coordinator or the deletion of a topic. */
+    private static void addGroups(
+            SnapshotBuilder snapshot, ClusterImage image, Set<PartitionId> led, ClusterSampler sampler) {
+        Set<Integer> coordinated = led.stream()
+                .filter(id -> GroupsTopic.hasId(id.topicId()))
+                .map(PartitionId::partition)
+                .collect(Collectors.toSet());
+        if (coordinated.isEmpty()) {
+            return;
+        }
+        for (ClusterSample.Group group : sampler.latestOfOwnGroups().groups()) {
+            if (coordinated.contains(GroupsTopic.partitionOf(group.id()))) {
+                snapshot.add(MetricName.GROUP_MEMBERS, group.members(), group.id());
+                group.offsets().stream()
+                        .filter(offset -> image.partition(offset.partition()).isPresent())
+                        .forEach(offset -> addOffset(snapshot, group.id(), offset));
+            }
+        }
+    }
+
+    private static void addOffset(SnapshotBuilder snapshot, String group, ClusterSample.Offset offset) {
+        int partition = offset.partition().partition();
+        snapshot.add(MetricName.GROUP_COMMITTED_OFFSET, offset.committed(), group, offset.topic(), partition);
+        if (offset.lag() != ClusterSample.UNKNOWN) {
+            snapshot.add(MetricName.GROUP_LAG_RECORDS, offset.lag(), group, offset.topic(), partition);
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.tidemark.broker.internal;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.internal.ClusterReader;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.coordination.spi.Uninterruptibly;
+import java.time.Duration;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads offsets and groups from the cluster in the background. Its thread and its client exist only while samples are
+ * being requested. Thread-safe; the lock is never held during a request.
+ */
+public final class ClusterSampler {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterSampler.class);
+    private static final long PAUSE_MIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Longer than any usual scrape interval. */
+    private static final long OWN_GROUPS_WANTED_NS = TimeUnit.MINUTES.toNanos(10);
+
+    private static final long CLUSTER_WANTED_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
+
+    private final int brokerId;
+    private final Supplier<ClusterImage> image;
+    private final Supplier<Client> clients;
+    private final ThreadFactory threads;
+    private final NanoClock clock;
+    private final EpochClock wallClock;
+
+    private volatile ClusterSample ofCluster = ClusterSample.NONE;
+    private volatile ClusterSample ofOwnGroups = ClusterSample.NONE;
+    private @Nullable Thread thread;
+    private long clusterWantedUntilNs;
+    private long ownGroupsWantedUntilNs;
+    private boolean wasRequested;
+    private boolean isClosed;
+
+    public ClusterSampler(
+            int brokerId,
+            Supplier<ClusterImage> image,
+            Supplier<Client> clients,
+            ThreadFactory threads,
+            NanoClock clock,
+            EpochClock wallClock) {
+        this.brokerId = brokerId;
+        this.image = image;
+        this.clients = clients;
+        this.threads = threads;
+        this.clock = clock;
+        this.wallClock = wallClock;
+        clusterWantedUntilNs = clock.nanoTime();
+        ownGroupsWantedUntilNs = clusterWantedUntilNs;
+    }
+
+    /** Returns the last sample of all partitions and groups, which is {@link ClusterSample#NONE} at first. */
+    public synchronized ClusterSample latest() {
+        clusterWantedUntilNs = clock.nanoTime() + CLUSTER_WANTED_NS;
+        request();
+        return ofCluster;
+    }
+
+    /** Like {@link #latest}, but the sample need only cover the groups that this broker coordinates. */
+    synchronized ClusterSample latestOfOwnGroups() {
+        ownGroupsWantedUntilNs = clock.nanoTime() + OWN_GROUPS_WANTED_NS;
+        request();
+        return ofOwnGroups;
+    }
+
+    private void request() {
+        wasRequested = true;
+        notifyAll();
+        if (thread == null && !isClosed) {
+            Thread created = threads.newThread(this::run);
+            created.start();
+            thread = created;
+        }
+    }
+
+    private void run() {
+        try {
+            Client client = clients.get();
+            try {
+                do {
+                    sample(ClusterReader.of(client));
+                } while (pause());
+            } finally {
+                client.close(Duration.ZERO);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException | Error e) {
+            if (!isClosed()) {
+                LOG.warn("broker {} cannot read group lag, and retries when it is next requested", brokerId, e);
+            }
+        } finally {
+            onEnded();
+        }
+    }
+
+    private void sample(ClusterReader cluster) {
+        boolean wantsCluster = isClusterWanted();
+        SampleReader reader = new SampleReader(cluster, image.get(), wallClock.time());
+        ClusterSample sample = wantsCluster ? reader.readCluster() : reader.readGroupsOf(brokerId);
+        ofCluster = wantsCluster ? sample : ClusterSample.NONE;
+        ofOwnGroups = sample;
+    }
+
+    /** Waits until the next sample is due, and returns whether it is still wanted. */
+    private synchronized boolean pause() throws InterruptedException {
+        long startNs = clock.nanoTime();
+        while (!isClosed) {
+            long nowNs = clock.nanoTime();
+            long leftNs = startNs + (wasRequested ? PAUSE_MIN_NS : PAUSE_MAX_NS) - nowNs;
+            if (leftNs <= 0) {
+                wasRequested = false;
+                return isClusterWanted() || ownGroupsWantedUntilNs - nowNs > 0;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, leftNs);
+        }
+        return false;
+    }
+
+    private synchronized boolean isClusterWanted() {
+        return clusterWantedUntilNs - clock.nanoTime() > 0;
+    }
+
+    private synchronized boolean isClosed() {
+        return isClosed;
+    }
+
+    private synchronized void onEnded() {
+        thread = null;
+        ofCluster = ClusterSample.NONE;
+        ofOwnGroups = ClusterSample.NONE;
+    }
+
+    /** Stops the thread and its client. Idempotent. */
+    public void close() {
+        Thread running;
+        synchronized (this) {
+            isClosed = true;
+            running = thread;
+        }
+        if (running != null) {
+            running.interrupt();
+            Uninterruptibly.join(running, CLOSE_WAIT);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.tidemark.client.internal;
+
+import io.tidemark.metrics.Metric;
+import io.tidemark.metrics.internal.Counter;
+import io.tidemark.metrics.internal.LatencyRecorder;
+import io.tidemark.metrics.internal.MetricName;
+import io.tidemark.metrics.internal.SnapshotBuilder;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The metrics of all producers and consumers of a client. Only the client thread writes, except where noted. */
+public final class ClientMetrics {
+    private final Set<BatchPool> pools = ConcurrentHashMap.newKeySet();
+    private final Set<Fetcher> fetchers = ConcurrentHashMap.newKeySet();
+    private final Counter recordsSent = new Counter();
+    private final Counter batchesSent = new Counter();
+    private final Counter bytesSent = new Counter();
+    private final Counter sendRetries = new Counter();
+    private final AtomicLong sendErrors = new AtomicLong();
+    private final LatencyRecorder sendLatency = new LatencyRecorder();
+    private final AtomicLong recordsConsumed = new AtomicLong();
+    private final Counter bytesFetched = new Counter();
+    private final Counter fetchRetries = new Counter();
+    private final AtomicLong consumeErrors = new AtomicLong();
+    private final LatencyRecorder fetchLatency = new LatencyRecorder();
+
+    /** The pools of the open producers. */
+    Set<BatchPool> pools() {
+        return pools;
+    }
+
+    /** The fetchers of the open consumers. */
+    Set<Fetcher> fetchers() {
+        return fetchers;
+    }
+
+    public void onSent(int records, int bytes, long latencyNs) {
+        recordsSent.add(records);
+        batchesSent.add(1);
+        bytesSent.add(bytes);
+        sendLatency.record(latencyNs);
+    }
+
+    void onSendRetried() {
+        sendRetries.add(1);
+    }
+
+    /** Thread-safe. */
+    void onSendFailed(int records) {
+        sendErrors.addAndGet(records);
+    }
+
+    public void onFetched(int bytes, long latencyNs) {
+        bytesFetched.add(bytes);
+        fetchLatency.record(latencyNs);
+    }
+
+    void onFetchRetried() {
+        fetchRetries.add(1);
+    }
+
+    /** Thread-safe. */
+    public void onConsumed(int records) {
+        recordsConsumed.addAndGet(records);
+    }
+
+    /** Thread-safe. */
+    void onConsumeFailed() {
+        consumeErrors.incrementAndGet();
+    }
+
+    /** Thread-safe. */
+    List<Metric> snapshot() {
+        final SnapshotBuilder snapshot = new SnapshotBuilder();
+        snapshot.add(MetricName.PRODUCER_RECORDS_SENT, recordsSent.get());
+        snapshot.add(MetricName.PRODUCER_BATCHES_SENT, batchesSent.get());
+        snapshot.add(MetricName.PRODUCER_BYTES_SENT, bytesSent.get());
+        snapshot.add(MetricName.PRODUCER_RETRIES, sendRetries.get());
+        snapshot.add(MetricName.PRODUCER_ERRORS, sendErrors.get());
+        snapshot.add(MetricName.PRODUCER_LATENCY_SECONDS, sendLatency);
+        snapshot.add(
+                MetricName.PRODUCER_BUFFER_USED_BYTES,
+                pools.stream().mapToLong(BatchPool::usedBytes).sum());
+        snapshot.add(
+                MetricName.PRODUCER_BUFFER_CAPACITY_BYTES,
+                pools.stream().mapToLong(BatchPool::capacityBytes).sum());
+        snapshot.add(MetricName.CONSUMER_RECORDS_CONSUMED, recordsConsumed.get());
+        snapshot.add(MetricName.CONSUMER_BYTES_FETCHED, bytesFetched.get());
+        snapshot.add(MetricName.CONSUMER_RETRIES, fetchRetries.get());
+        snapshot.add(MetricName.CONSUMER_ERRORS, consumeErrors.get());
+        snapshot.add(MetricName.CONSUMER_FETCH_LATENCY_SECONDS, fetchLatency);
+        snapshot.add(MetricName.CONSUMER_BUFFER_USED_BYTES, 0);
+        fetchers.forEach(fetcher -> fetcher.addMetrics(snapshot));
+        return snapshot.build();
+    }
+}

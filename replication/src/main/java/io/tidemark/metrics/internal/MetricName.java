@@ -1,0 +1,125 @@
+package io.tidemark.metrics.internal;
+
+import static io.tidemark.metrics.Metric.Type.COUNTER;
+import static io.tidemark.metrics.Metric.Type.GAUGE;
+import static io.tidemark.metrics.Metric.Type.HISTOGRAM;
+
+import io.tidemark.metrics.Metric;
+import java.util.List;
+import java.util.Locale;
+
+/** Every metric. Its public name is the constant's in lower case with dots, so constants must not be renamed. */
+public enum MetricName {
+    BROKER_FAILED(GAUGE, "1 if the broker has failed permanently"),
+    REPLICAS_BROKEN(GAUGE, "Replicas that are offline because their log failed"),
+    PARTITIONS_FAILED(COUNTER, "Times that a log failure took a replica offline"),
+    LANE_STALLS(COUNTER, "Times that a lane or an fsync stalled beyond the session TTL"),
+    CONDUCTOR_STALLS(COUNTER, "Times that the conductor stalled, or the host stopped calling invoke()"),
+    CONDUCTOR_DROPPED(COUNTER, "Internal requests dropped because the conductor's queue was full"),
+
+    RECORDS_APPENDED(COUNTER, "Records appended as leader or follower"),
+    RECORDS_APPENDED_LOCAL(COUNTER, "Records appended by embedded clients, without a socket"),
+    BATCHES_APPENDED(COUNTER, "Batches appended as leader or follower"),
+    ACKS_SENT(COUNTER, "Produce requests acknowledged"),
+    PRODUCER_PAUSES(COUNTER, "Times that a connection was paused for a follower"),
+    REQUESTS_REFUSED(COUNTER, "Requests rejected by back pressure"),
+    FETCH_REPLIES(COUNTER, "Replies to followers"),
+    ISR_SHRINKS(COUNTER, "ISR changes that removed members"),
+    ISR_GROWS(COUNTER, "ISR changes that added members"),
+    LEADER_EPOCHS(COUNTER, "Epochs started as a partition leader"),
+    CONTROLLER_TERMS(COUNTER, "Times that this broker became the controller"),
+    LOG_TRUNCATIONS(COUNTER, "Log truncations"),
+    LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
+    COORDINATION_CONNECTED(GAUGE, "1 while the broker has a connected coordination session"),
+    COORDINATION_READS(COUNTER, "Reads from the coordination service"),
+    COORDINATION_WRITES(COUNTER, "Transactions sent to the coordination service"),
+    COORDINATION_WATCHES(COUNTER, "Watches opened on the coordination service"),
+
+    RECORDS_IN(COUNTER, "Records appended for producers, without duplicates"),
+    BYTES_IN(COUNTER, "Bytes appended for producers"),
+    RECORDS_OUT(COUNTER, "Records sent to consumers"),
+    BYTES_OUT(COUNTER, "Bytes sent to consumers"),
+    TOPIC_RECORDS_IN(COUNTER, "Records appended to the topic for producers", "topic"),
+    TOPIC_BYTES_IN(COUNTER, "Bytes appended to the topic for producers", "topic"),
+    TOPIC_RECORDS_OUT(COUNTER, "Records of the topic sent to consumers", "topic"),
+    TOPIC_BYTES_OUT(COUNTER, "Bytes of the topic sent to consumers", "topic"),
+    REPLICATION_BYTES_IN(COUNTER, "Bytes appended as a follower"),
+    REPLICATION_BYTES_OUT(COUNTER, "Bytes sent to followers"),
+    PRODUCE_ERRORS(COUNTER, "Produce requests that got an error, including those that clients retry"),
+    COMMIT_LATENCY_SECONDS(HISTOGRAM, "Time from reading a batch with acks ALL to acknowledging it"),
+    FSYNC_LATENCY_SECONDS(HISTOGRAM, "Duration of the fsyncs that commits of fsynced topics wait for"),
+
+    BROKER_RUNNING(GAUGE, "1 while the broker is registered and serves requests"),
+    BROKERS_REGISTERED(GAUGE, "Registered brokers in the cluster"),
+    CONTROLLER_ACTIVE(GAUGE, "1 if this broker is the controller"),
+    CONTROLLER_EPOCH(GAUGE, "The highest controller epoch that this broker knows"),
+    REPLICAS_HOSTED(GAUGE, "Replicas on this broker"),
+    PARTITIONS_LED(GAUGE, "Partitions that this broker leads"),
+    PARTITIONS_UNDER_REPLICATED(GAUGE, "Led partitions with fewer ISR members than their replication factor"),
+    PARTITIONS_UNDER_MIN_ISR(GAUGE, "Led partitions that reject acks ALL because their ISR is too small"),
+    PARTITIONS_OFFLINE(GAUGE, "Partitions in the whole cluster without a registered leader"),
+    PARTITION_HIGH_WATERMARK(GAUGE, "The end of the committed records of a led partition", "topic", "partition"),
+    PARTITION_LOG_END_OFFSET(GAUGE, "The end of the log of a led partition", "topic", "partition"),
+    REPLICA_LAG_RECORDS(
+            GAUGE, "The leader's log end minus the follower's last fetch offset", "topic", "partition", "replica"),
+    REPLICA_LAG_MAX_RECORDS(GAUGE, "The largest lag of a follower of this broker"),
+
+    GROUP_MEMBERS(GAUGE, "Members of the group", "group"),
+    GROUP_COMMITTED_OFFSET(GAUGE, "The group's committed offset", "group", "topic", "partition"),
+    GROUP_LAG_RECORDS(GAUGE, "The high watermark minus the group's committed offset", "group", "topic", "partition"),
+
+    CONNECTIONS_OPEN(GAUGE, "Accepted connections of clients, embedded clients and other brokers"),
+    RING_USED_SLOTS(GAUGE, "Events from other threads that wait in the lane's ring", "lane"),
+    RING_CAPACITY_SLOTS(GAUGE, "The size of the ring, of which embedded clients may use half", "lane"),
+    DISK_FREE_BYTES(GAUGE, "Usable space on the data directory's file system"),
+    DISK_CAPACITY_BYTES(GAUGE, "The size of the data directory's file system"),
+    DISK_LOW(GAUGE, "1 while appends are rejected to keep the reserve free"),
+    TOPIC_SIZE_BYTES(GAUGE, "The size of the topic's replicas on this broker", "topic"),
+
+    PRODUCER_RECORDS_SENT(COUNTER, "Records acknowledged, or written with acks NONE"),
+    PRODUCER_BATCHES_SENT(COUNTER, "Batches acknowledged, or written with acks NONE"),
+    PRODUCER_BYTES_SENT(COUNTER, "Bytes of the sent batches, without retries"),
+    PRODUCER_ERRORS(COUNTER, "Records whose send failed, or that got no buffer memory in time"),
+    PRODUCER_RETRIES(COUNTER, "Times that a batch was sent again"),
+    PRODUCER_LATENCY_SECONDS(
+            HISTOGRAM, "Time from a batch's first record to its success, including linger and retries"),
+    PRODUCER_BUFFER_USED_BYTES(GAUGE, "Buffer memory held by incomplete batches, except conditional appends"),
+    PRODUCER_BUFFER_CAPACITY_BYTES(GAUGE, "The buffer memory limit of the open producers"),
+    CONSUMER_RECORDS_CONSUMED(COUNTER, "Records delivered by polls"),
+    CONSUMER_BYTES_FETCHED(COUNTER, "Bytes received from brokers"),
+    CONSUMER_ERRORS(COUNTER, "Failures that stopped a partition or reset its position"),
+    CONSUMER_RETRIES(COUNTER, "Fetches that failed and are repeated"),
+    CONSUMER_FETCH_LATENCY_SECONDS(HISTOGRAM, "Duration of fetches that returned records, including the wait for them"),
+    CONSUMER_BUFFER_USED_BYTES(GAUGE, "Bytes of fetch replies that are not completely consumed"),
+    CONSUMER_LAG_RECORDS(
+            GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition");
+
+    private final String key = name().toLowerCase(Locale.ROOT).replace('_', '.');
+    private final Metric.Type type;
+    private final String help;
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final List<String> labels;
+
+    MetricName(Metric.Type type, String help, String... labels) {
+        this.type = type;
+        this.help = help;
+        this.labels = List.of(labels);
+    }
+
+    public String key() {
+        return key;
+    }
+
+    public Metric.Type type() {
+        return type;
+    }
+
+    public String help() {
+        return help;
+    }
+
+    public List<String> labels() {
+        return labels;
+    }
+}

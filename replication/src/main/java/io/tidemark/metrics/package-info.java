@@ -1,0 +1,5 @@
+/** Snapshots of the metrics of brokers and clients. */
+@NullMarked
+package io.tidemark.metrics;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,57 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.metrics.Metric;
+import io.tidemark.metrics.internal.MetricName;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Keeps the manual, the list of metrics and the snapshots in agreement. */
+class MetricsManualTest {
+    @Test
+    void shouldListEveryMetricWithItsTypeAndLabels() throws IOException {
+        List<String> documented = Files.readAllLines(Path.of("../docs/METRICS.md")).stream()
+                .filter(line -> line.startsWith("| `"))
+                .map(line -> line.substring(0, line.lastIndexOf(" | ")))
+                .sorted()
+                .toList();
+        List<String> defined = Stream.of(MetricName.values())
+                .map(name -> "| `" + name.key() + "` | " + name.type().name().toLowerCase(Locale.ROOT) + " | "
+                        + String.join(", ", name.labels()))
+                .sorted()
+                .toList();
+
+        assertEquals(defined, documented);
+    }
+
+    @Test
+    void shouldReportEveryCounterAndEveryMetricWithoutLabels(@TempDir Path root) {
+        Broker broker = Broker.start(SingleBroker.config(root).build());
+        try (broker) {
+            assertEquals(0, SingleBroker.createAndSend(broker.address()));
+            assertEquals(
+                    Stream.of(MetricName.values())
+                            .filter(name -> name.labels().isEmpty())
+                            .map(MetricName::key)
+                            .sorted()
+                            .toList(),
+                    Stream.concat(broker.metrics().stream(), broker.client().metrics().stream())
+                            .filter(metric -> metric.labels().isEmpty())
+                            .map(Metric::name)
+                            .sorted()
+                            .toList());
+        }
+        Series metrics = new Series(broker::metrics);
+        broker.counters()
+                .forEach((name, value) ->
+                        assertEquals(Optional.of(value), metrics.find(name).map(Metric::value), name));
+    }
+}
