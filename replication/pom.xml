@@ -44,6 +44,11 @@
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-transport</artifactId>
       <optional>true</optional>
     </dependency>
@@ -62,6 +67,12 @@
     <dependency>
       <groupId>org.agrona</groupId>
       <artifactId>agrona</artifactId>
+    </dependency>
+    <!-- For DevelopmentCa only. Brokers and clients do not load it. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -175,6 +186,13 @@
                     <include>META-INF/maven/**</include>
                   </includes>
                 </filter>
+                <filter>
+                  <artifact>io.netty:netty-handler</artifact>
+                  <includes>
+                    <include>io/netty/handler/ssl/**</include>
+                    <include>META-INF/maven/**</include>
+                  </includes>
+                </filter>
               </filters>
             </configuration>
           </execution>
@@ -212,6 +230,7 @@
             <sourceFileInclude>io/tidemark/client/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/metrics/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/migration/*.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/security/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/wire/*.java</sourceFileInclude>
           </sourceFileIncludes>
         </configuration>

@@ -15,5 +15,6 @@ module tidemark.replication {
     exports io.tidemark.client;
     exports io.tidemark.metrics;
     exports io.tidemark.migration;
+    exports io.tidemark.security;
     exports io.tidemark.wire;
 }

@@ -49,7 +49,8 @@ public final class Broker implements AutoCloseable {
                 SystemSeams.nanoClock(),
                 SystemSeams.epochClock());
         this.port = port;
-        this.clients = new EmbeddedClients(config, port, lifecycle.lanes());
+        this.clients = new EmbeddedClients(
+                config, port, lifecycle.lanes(), lifecycle.security().tls());
     }
 
     /**

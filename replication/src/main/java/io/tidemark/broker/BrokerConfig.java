@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.security.SecurityConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -141,6 +142,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
     /** Returns the credentials and TLS settings for the coordination service. */
     public CoordinationSecurity coordinationSecurity() {
         return BrokerSetting.COORDINATION_SECURITY.get(values.byName);
+    }
+
+    /** Returns the security settings for connections with clients and other brokers. */
+    public SecurityConfig security() {
+        return BrokerSetting.SECURITY.get(values.byName);
     }
 
     /** Returns the address to listen on. */
@@ -395,6 +401,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder coordinationSecurity(CoordinationSecurity value) {
             return set(BrokerSetting.COORDINATION_SECURITY, value);
+        }
+
+        /**
+         * Sets the security settings for connections with clients and other brokers. Default: none. The keys are
+         * {@link SecurityConfig#KEYS}.
+         */
+        public Builder security(SecurityConfig value) {
+            return set(BrokerSetting.SECURITY, value);
         }
 
         /** Sets the address to listen on. Default {@code 127.0.0.1}. Key: {@code host}. */

@@ -13,6 +13,8 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
+import io.tidemark.security.SecurityConfig;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -47,6 +49,8 @@ final class BrokerLifecycle {
     private final NanoClock nanoClock = SystemSeams.nanoClock();
     private @Nullable Coordination ownCoordination;
     private @Nullable LogStore store;
+    private BrokerSecurity security = BrokerSecurity.none();
+    private @Nullable RunningAgent securityThread;
     private volatile @Nullable BrokerAgents agents;
     private final @Nullable HostInvoker invoker;
     private final List<RunningAgent> laneThreads = new ArrayList<>();
@@ -69,7 +73,8 @@ final class BrokerLifecycle {
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
         checkStart();
-        BrokerAgents.Seams seams = SystemSeams.ofBroker(config);
+        openSecurity();
+        BrokerAgents.Seams seams = SystemSeams.ofBroker(config, security);
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
@@ -192,6 +197,7 @@ final class BrokerLifecycle {
         syncThreads.forEach(this::stop);
         stop(conductorThread);
         stop(maintenanceThread);
+        stop(securityThread);
         LogStore opened = store;
         if (opened != null && isClean) {
             if (created != null && maintenanceThread != null) {
@@ -214,6 +220,21 @@ final class BrokerLifecycle {
         } catch (IllegalStateException missing) {
             throw new BrokerStartException(String.valueOf(missing.getMessage()), missing);
         }
+    }
+
+    private void openSecurity() {
+        try {
+            security = BrokerSecurity.open(config.security());
+        } catch (IllegalArgumentException unusable) {
+            throw new BrokerStartException(String.valueOf(unusable.getMessage()), unusable);
+        }
+        if (!config.security().equals(SecurityConfig.none())) {
+            securityThread = SecurityReloader.start(threadName("security"), security);
+        }
+    }
+
+    BrokerSecurity security() {
+        return security;
     }
 
     private Coordination openCoordination(String uri) {

@@ -7,6 +7,7 @@ import static io.tidemark.broker.BrokerSetting.parseTimeLimit;
 
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.TimestampType;
+import io.tidemark.security.SecurityConfig;
 import java.nio.file.InvalidPathException;
 import java.util.Map;
 import java.util.Properties;
@@ -29,6 +30,9 @@ final class BrokerProperties {
         ConfigProblems problems = new ConfigProblems();
         Map<String, String> security = new TreeMap<>();
         for (String key : new TreeSet<>(properties.stringPropertyNames())) {
+            if (SecurityConfig.KEYS.contains(key)) {
+                continue;
+            }
             String name = key.startsWith(SECURITY) ? key.substring(SECURITY.length()) : "";
             if (CoordinationSecurity.SETTINGS.contains(name)) {
                 security.put(name, properties.getProperty(key));
@@ -55,6 +59,11 @@ final class BrokerProperties {
             builder.coordinationSecurity(CoordinationSecurity.from(security));
         } catch (IllegalArgumentException unusable) {
             problems.add("coordination security: " + unusable.getMessage());
+        }
+        try {
+            builder.security(SecurityConfig.from(properties));
+        } catch (IllegalArgumentException invalid) {
+            problems.add(String.valueOf(invalid.getMessage()));
         }
         problems.throwIfAny();
         return builder;

@@ -10,6 +10,7 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.wire.PartitionLanes;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +50,7 @@ record BrokerSetting<T>(
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
     static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
             withoutKey("coordinationSecurity", CoordinationSecurity.none());
+    static final BrokerSetting<SecurityConfig> SECURITY = withoutKey("security", SecurityConfig.none());
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");
     static final BrokerSetting<Integer> ADVERTISED_PORT = integer("advertisedPort", "advertised.port", 0, 0, 65535);

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.security.internal.BrokerSecurity;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ final class ConfigProblems {
         checkRack(BrokerSetting.RACK.get(values));
         checkReplicaLag(BrokerSetting.SESSION_TTL.get(values), BrokerSetting.REPLICA_LAG_MAX.get(values));
         checkSegments(BrokerSetting.SEGMENT_BYTES.get(values), BrokerSetting.BATCH_BYTES_MAX.get(values));
+        BrokerSecurity.problems(BrokerSetting.SECURITY.get(values)).forEach(this::add);
         BrokerSetting.TIMESTAMPS.get(values).check(this);
         BrokerSetting.CONTROLLER.get(values).check(this);
     }

@@ -5,6 +5,8 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.security.SecurityConfig;
+import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.transport.local.LocalTransport;
@@ -15,16 +17,16 @@ import java.util.List;
 final class EmbeddedClients {
     private final BrokerConfig broker;
     private final int port;
-    private final TransportFactory transports;
+    private final List<LaneProxy> proxies;
+    private final TlsEngines brokerTls;
     private final List<TidemarkClient> clients = new ArrayList<>();
     private boolean closed;
 
-    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes) {
+    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes, TlsEngines brokerTls) {
         this.broker = broker;
         this.port = port;
-        List<LaneProxy> proxies = lanes.stream().map(LaneAgent::proxy).toList();
-        this.transports =
-                name -> new LocalTransport(NettyTransport.factory().open(name), broker.advertisedHost(), port, proxies);
+        this.proxies = lanes.stream().map(LaneAgent::proxy).toList();
+        this.brokerTls = brokerTls;
     }
 
     synchronized Client open(ClientConfig config) {
@@ -33,6 +35,10 @@ final class EmbeddedClients {
                     "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
         }
         clients.removeIf(TidemarkClient::hasStopped);
+        TransportFactory network = NettyTransport.factory(
+                config.security().equals(SecurityConfig.none()) ? brokerTls : TlsEngines.ofClient(config.security()));
+        TransportFactory transports =
+                name -> new LocalTransport(network.open(name), broker.advertisedHost(), port, proxies);
         TidemarkClient client = TidemarkClient.embedded(broker.advertisedHost(), port, config, transports);
         clients.add(client);
         return client;

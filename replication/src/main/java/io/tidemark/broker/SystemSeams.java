@@ -5,6 +5,7 @@ import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.ConnectionQuota;
 import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.NettyTransport;
@@ -51,15 +52,16 @@ final class SystemSeams {
     }
 
     /** Returns the real clocks, network and file system. */
-    static BrokerAgents.Seams ofBroker(BrokerConfig config) {
+    static BrokerAgents.Seams ofBroker(BrokerConfig config, BrokerSecurity security) {
         return new BrokerAgents.Seams(
                 nanoClock(),
                 epochClock(),
                 random(),
-                NettyTransport.factory(inboundLimits(config)),
+                NettyTransport.factory(inboundLimits(config), security.tls()),
                 LogStore::open,
                 LaneLimits.defaults(),
-                FetchConfig.defaults());
+                FetchConfig.defaults(),
+                security);
     }
 
     /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */

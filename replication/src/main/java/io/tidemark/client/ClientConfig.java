@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.security.SecurityConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,14 +17,24 @@ import java.util.Properties;
  * @param requestTimeout the maximum wait for a reply or an {@link Admin} call; default 30 s
  * @param coordinationSecurity credentials and TLS settings for looking up brokers in the coordination service; default:
  *     neither
+ * @param security the security settings for connections to brokers; default: none
  */
 public record ClientConfig(
-        Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
+        Duration connectTimeout,
+        Duration requestTimeout,
+        CoordinationSecurity coordinationSecurity,
+        SecurityConfig security) {
     /** Rejects null values. {@link Builder#build} also checks the ranges. */
     public ClientConfig {
         Objects.requireNonNull(connectTimeout, "connectTimeout");
         Objects.requireNonNull(requestTimeout, "requestTimeout");
         Objects.requireNonNull(coordinationSecurity, "coordinationSecurity");
+        Objects.requireNonNull(security, "security");
+    }
+
+    /** Creates a configuration for brokers without security. */
+    public ClientConfig(Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
+        this(connectTimeout, requestTimeout, coordinationSecurity, SecurityConfig.none());
     }
 
     /** Returns a builder with default values. */
@@ -51,6 +62,11 @@ public record ClientConfig(
         } catch (IllegalArgumentException e) {
             source.problems().add("coordination security: " + e.getMessage());
         }
+        try {
+            builder.security(SecurityConfig.from(properties));
+        } catch (IllegalArgumentException e) {
+            source.problems().add(String.valueOf(e.getMessage()));
+        }
         return builder.build(source.problems());
     }
 
@@ -59,6 +75,7 @@ public record ClientConfig(
         private Duration connectTimeout = Duration.ofSeconds(10);
         private Duration requestTimeout = Duration.ofSeconds(30);
         private CoordinationSecurity coordinationSecurity = CoordinationSecurity.none();
+        private SecurityConfig security = SecurityConfig.none();
 
         private Builder() {}
 
@@ -77,6 +94,12 @@ public record ClientConfig(
         /** Sets the credentials and TLS settings for the coordination service. Default: neither. */
         public Builder coordinationSecurity(CoordinationSecurity value) {
             coordinationSecurity = Objects.requireNonNull(value, "coordinationSecurity");
+            return this;
+        }
+
+        /** Sets the security settings for connections to brokers. Default: none, or an embedding broker's own. */
+        public Builder security(SecurityConfig value) {
+            security = Objects.requireNonNull(value, "security");
             return this;
         }
 
@@ -99,7 +122,7 @@ public record ClientConfig(
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ClientConfig: " + String.join("; ", problems));
             }
-            return new ClientConfig(connectTimeout, requestTimeout, coordinationSecurity);
+            return new ClientConfig(connectTimeout, requestTimeout, coordinationSecurity, security);
         }
     }
 }

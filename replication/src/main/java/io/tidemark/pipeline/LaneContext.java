@@ -3,6 +3,7 @@ package io.tidemark.pipeline;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.group.GroupSettings;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportFactory;
 import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
@@ -25,4 +26,5 @@ public record LaneContext(
         ConnectionHandoff handoff,
         ReplicationThrottle throttle,
         EpochClock wallClock,
-        GroupSettings groups) {}
+        GroupSettings groups,
+        BrokerSecurity security) {}

@@ -133,7 +133,10 @@ final class RequestDispatcher {
         }
         ErrorCode code = ErrorCode.NONE;
         String message = "";
-        if (version != FrameDescriptor.PROTOCOL_VERSION) {
+        if (source.connection().violatesTlsRequirement()) {
+            code = ErrorCode.AUTHENTICATION_FAILED;
+            message = "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location";
+        } else if (version != FrameDescriptor.PROTOCOL_VERSION) {
             code = ErrorCode.UNSUPPORTED_VERSION;
             message = "protocolVersion=" + version + ", expected=" + FrameDescriptor.PROTOCOL_VERSION;
         } else if (self == null && role != Role.CLIENT) {

@@ -3,6 +3,7 @@ package io.tidemark.transport;
 import io.tidemark.log.LogSlice;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection of a {@link Transport}. Transport thread only.
@@ -17,6 +18,16 @@ public interface Connection {
 
     /** Returns the peer's {@code host:port}, for messages. */
     String remoteAddress();
+
+    /** Returns the subject of the verified client certificate, such as {@code CN=alice}, or null if there is none. */
+    default @Nullable String peerPrincipal() {
+        return null;
+    }
+
+    /** Returns whether this is plaintext on a port that requires TLS. The handler may only explain that and close. */
+    default boolean violatesTlsRequirement() {
+        return false;
+    }
 
     /** Returns true from {@link ConnectionHandler#onOpen} until the close begins. */
     boolean isOpen();

@@ -1,12 +1,16 @@
 package io.tidemark.transport;
 
-/** Why a listener closed or rejected a connection. */
+/** Why a broker closed or rejected a connection. */
 public enum ConnectionProblem {
     ACCEPT_FAILED("cannot accept connections; check the limit on open files"),
     TOO_MANY_CLIENTS("rejected a client connection; close clients, or raise max.connections or max.connections.per.ip"),
     TOO_MANY_HANDSHAKES("closed the oldest connection without a handshake to make room for a new one"),
     HANDSHAKE_TIMEOUT("closed a connection without a handshake after socket.connection.setup.timeout.ms"),
     WRONG_PROTOCOL("closed a connection that does not use the Tidemark protocol"),
+    TLS_REQUIRED("rejected a plaintext connection, because this broker requires TLS"),
+    TLS_NOT_ENABLED("rejected a TLS connection, because this broker has no ssl.keystore.location"),
+    INBOUND_TLS_FAILED("TLS failed on an accepted connection"),
+    OUTBOUND_TLS_FAILED("TLS failed on a connection to another broker"),
     MALFORMED_REQUEST("closed a connection after a malformed request"),
     REQUEST_TIMEOUT("closed a connection that did not finish sending a request"),
     MEMORY_TIMEOUT("closed a connection that waited too long for memory; consider raising queued.max.request.bytes"),

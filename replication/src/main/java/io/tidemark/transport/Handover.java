@@ -3,6 +3,7 @@ package io.tidemark.transport;
 import io.netty.channel.Channel;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection in transit between two transports. Its channel is not registered with any event loop.
@@ -15,6 +16,7 @@ record Handover(
         Channel channel,
         ReceiveAllocator receive,
         String peer,
+        @Nullable TlsSession tls,
         Frame first,
         DirectBuffer rest,
         Function<Connection, ConnectionHandler> acceptor) {}

@@ -47,6 +47,10 @@ final class InboundGuards {
         return guard;
     }
 
+    void report(ConnectionProblem problem, String details) {
+        limits.problems().onProblem(problem, details);
+    }
+
     void onAdmitted(InboundGuard guard) {
         handshaking.remove(guard);
     }

@@ -1,6 +1,7 @@
 package io.tidemark.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -10,17 +11,20 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection over a Netty channel, and the channel's only handler. Owned by the transport's thread.
+ * A connection over a Netty channel, and the channel's last handler. Owned by the transport's thread.
  *
  * <table>
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>event</th><th>to</th></tr>
- * <tr><td>CONNECTING</td><td>connected or accepted</td><td>OPEN</td></tr>
+ * <tr><td>CONNECTING</td><td>connected or accepted, and any TLS handshake done</td><td>OPEN</td></tr>
  * <tr><td>CONNECTING</td><td>refused, timed out, closed by us</td><td>CLOSED</td></tr>
  * <tr><td>OPEN</td><td>closed by us or the peer, reset, bad bytes</td><td>CLOSED</td></tr>
  * </table>
@@ -32,6 +36,9 @@ final class NettyConnection implements Connection, FrameSink {
         CLOSED
     }
 
+    /** Any reply that is not a TLS record tells a client that retrying is useless. */
+    private static final String TLS_NOT_ENABLED = "TLS is not enabled\n";
+
     private final NettyTransport transport;
     private final long id;
     private final Channel channel;
@@ -39,7 +46,10 @@ final class NettyConnection implements Connection, FrameSink {
     private final SendBuffer sendBuffer;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
+    private final UnsafeBuffer decrypted = new UnsafeBuffer();
     private FrameAssembler assembler;
+    private @Nullable TlsSession tls;
+    private @Nullable Runnable whenConnected;
     private @Nullable InboundGuard guard;
     private @Nullable ReplyBuffer replies;
     private String remoteAddress;
@@ -82,6 +92,64 @@ final class NettyConnection implements Connection, FrameSink {
         guard = value;
         receive.limitReadsBy(value);
         assembler.frameLengthMax(MemoryAccount.SMALL_FRAME_BYTES);
+    }
+
+    /** Replaces opening the connection once the socket is ready. */
+    void whenConnected(Runnable action) {
+        whenConnected = action;
+    }
+
+    /** Lets the first bytes of an accepted connection decide between TLS and plaintext. */
+    void detectProtocol() {
+        channel.pipeline().addFirst(new TlsDetector(this));
+        if (transport.tls().acceptsTls()) {
+            // The handler must not send before the decision.
+            whenConnected(() -> {});
+        }
+    }
+
+    /** {@code earlier} holds the bytes that arrived before the current read. */
+    void onProtocolDetected(boolean isTls, byte[] earlier) {
+        if (!isTls) {
+            if (violatesTlsRequirement()) {
+                transport.report(ConnectionProblem.TLS_REQUIRED, "peer=" + remoteAddress);
+            }
+            open();
+            assembler.onBytes(new UnsafeBuffer(earlier), 0, earlier.length);
+        } else if (transport.tls().acceptsTls()) {
+            // The guard limits the time for the handshake.
+            startTls(transport.tls().newServerEngine(), 0);
+            channel.pipeline().fireChannelRead(Unpooled.wrappedBuffer(earlier));
+        } else {
+            transport.report(ConnectionProblem.TLS_NOT_ENABLED, "peer=" + remoteAddress);
+            final byte[] reply = TLS_NOT_ENABLED.getBytes(StandardCharsets.US_ASCII);
+            sendBuffer.copy(new UnsafeBuffer(reply), 0, reply.length);
+            sendBuffer.flush();
+            close();
+        }
+    }
+
+    /** The connection opens when the session reports the channel as active again. */
+    void startTls(SSLEngine engine, long timeoutMs) {
+        tls = new TlsSession(transport, this, channel, engine);
+        tls.start(timeoutMs);
+    }
+
+    void adoptTls(@Nullable TlsSession session) {
+        tls = session;
+        if (session != null) {
+            session.moveTo(transport, this);
+        }
+    }
+
+    @Override
+    public @Nullable String peerPrincipal() {
+        return tls == null ? null : tls.principal();
+    }
+
+    @Override
+    public boolean violatesTlsRequirement() {
+        return tls == null && !isOutbound && transport.tls().requiresTls();
     }
 
     @Override
@@ -259,9 +327,14 @@ final class NettyConnection implements Connection, FrameSink {
             // Closed meanwhile; the handler is notified separately.
             return;
         }
+        if (tls != null && !tls.isDrained()) {
+            close();
+            return;
+        }
         channel.closeFuture().removeListener(onClose);
         channel.pipeline().remove(Events.class);
-        next.adopt(new Handover(channel, receive, remoteAddress, first, assembler.takeGathered(), acceptor));
+        next.adopt(new Handover(channel, receive, remoteAddress, tls, first, assembler.takeGathered(), acceptor));
+        tls = null;
         onChannelClosed();
     }
 
@@ -297,11 +370,15 @@ final class NettyConnection implements Connection, FrameSink {
 
     /** Closes after a failure. The handler receives the first failure, unless a local close preceded it. */
     void closeFor(Throwable failure) {
+        setCause(failure);
+        closeChannel();
+    }
+
+    void setCause(Throwable failure) {
         // Netty may report the close before its cause.
         if (!closedByUs && cause == null) {
             cause = failure;
         }
-        closeChannel();
     }
 
     @Override
@@ -321,6 +398,7 @@ final class NettyConnection implements Connection, FrameSink {
         if (state == State.CLOSED) {
             return;
         }
+        final boolean wasConnecting = state == State.CONNECTING;
         state = State.CLOSED;
         // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
         assembler = new FrameAssembler(transport.frameLengthMax(), this);
@@ -330,6 +408,12 @@ final class NettyConnection implements Connection, FrameSink {
         }
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
+            if (tls != null) {
+                tls.release();
+                if (wasConnecting) {
+                    setCause(TlsErrors.closedInHandshake());
+                }
+            }
             sendBuffer.release();
             if (replies != null) {
                 transport.release(replies);
@@ -351,14 +435,25 @@ final class NettyConnection implements Connection, FrameSink {
 
     private void onRead(ByteBuf bytes) {
         if (replies != null) {
-            replies.deliverTo(assembler);
+            if (tls == null) {
+                replies.deliverTo(assembler);
+            } else {
+                replies.copyAndDeliver(bytes, assembler);
+            }
             return;
         }
-        assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
+        if (tls == null) {
+            assembler.onBytes(transport.received(), bytes.readerIndex(), bytes.readableBytes());
+        } else {
+            decrypted.wrap(bytes.array());
+            assembler.onBytes(decrypted, bytes.arrayOffset() + bytes.readerIndex(), bytes.readableBytes());
+            // Do not keep a block of the pool alive.
+            decrypted.wrap(0, 0);
+        }
         updateMemory();
         if (isOutbound && assembler.partialFrameBytes() >= ReplyBuffer.FRAME_BYTES_MIN) {
             replies = transport.acquireReplyBuffer();
-            if (replies != null) {
+            if (replies != null && tls == null) {
                 receive.readInto(replies);
             }
         }
@@ -376,7 +471,11 @@ final class NettyConnection implements Connection, FrameSink {
     private final class Events extends ChannelInboundHandlerAdapter {
         @Override
         public void channelActive(ChannelHandlerContext context) {
-            if (transport.isRunning()) {
+            final Runnable action = whenConnected;
+            whenConnected = null;
+            if (action != null) {
+                action.run();
+            } else if (transport.isRunning()) {
                 open();
             } else {
                 transport.defer(NettyConnection.this::open);

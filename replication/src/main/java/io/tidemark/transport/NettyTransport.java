@@ -23,6 +23,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.wire.FrameDescriptor;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP transport that runs Netty's event loop on the owner's thread, inside {@link #poll()} and {@link #park(long)}.
- * Uses native epoll if available, otherwise NIO. Starts threads only to resolve names, and holds no memory after
- * {@link #close()}.
+ * Uses native epoll if available, otherwise NIO. Starts threads only for name lookups and TLS handshakes, and holds
+ * no direct memory after {@link #close()}.
  *
  * <p>Netty's own wake-up is lost if no thread is waiting. A wake-up therefore queues a task and also sets a flag that
  * only {@link #park(long)} clears, because {@link #poll()} may consume the task.
@@ -60,6 +61,8 @@ public final class NettyTransport implements Transport {
     private final ReceiveBuffer receiveBuffer = new ReceiveBuffer(allocator);
     private final ManualIoEventLoop loop;
     private final HostResolver resolver;
+    private final TlsEngines tls;
+    private final HandshakeThreads handshakeThreads;
     private final @Nullable InboundGuards guards;
     private final AtomicBoolean wakeRequested = new AtomicBoolean();
     private final List<Channel> listeners = new ArrayList<>();
@@ -77,6 +80,17 @@ public final class NettyTransport implements Transport {
     }
 
     NettyTransport(String name, int frameLengthMax, @Nullable InboundLimits limits, HostResolver.Lookup lookup) {
+        this(name, frameLengthMax, limits, lookup, TlsEngines.none());
+    }
+
+    NettyTransport(
+            String name,
+            int frameLengthMax,
+            @Nullable InboundLimits limits,
+            HostResolver.Lookup lookup,
+            TlsEngines tls) {
+        this.tls = tls;
+        this.handshakeThreads = new HandshakeThreads(name);
         this.name = name;
         this.frameLengthMax = frameLengthMax;
         final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
@@ -101,10 +115,15 @@ public final class NettyTransport implements Transport {
         return name -> new NettyTransport(name, frameLengthMax);
     }
 
+    /** Returns a factory for clients. */
+    public static TransportFactory factory(TlsEngines tls) {
+        return factory(null, tls);
+    }
+
     /** Returns a factory whose transports share these limits. Their handlers must call {@link Connection#admit}. */
-    public static TransportFactory factory(InboundLimits limits) {
+    public static TransportFactory factory(@Nullable InboundLimits limits, TlsEngines tls) {
         return name ->
-                new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName);
+                new NettyTransport(name, FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT, limits, InetAddress::getByName, tls);
     }
 
     @Override
@@ -214,6 +233,9 @@ public final class NettyTransport implements Transport {
                         final NettyConnection connection =
                                 register(channel, configure(channel), text(channel.remoteAddress(), "unknown"));
                         accept(connection, acceptor);
+                        if (guards != null || tls.acceptsTls()) {
+                            connection.detectProtocol();
+                        }
                         channel.pipeline().addLast(connection.events());
                     }
                 })
@@ -242,6 +264,21 @@ public final class NettyTransport implements Transport {
         return guards;
     }
 
+    TlsEngines tls() {
+        return tls;
+    }
+
+    HandshakeThreads handshakeThreads() {
+        return handshakeThreads;
+    }
+
+    /** Tells a broker's operator. A client's transport has no listener. */
+    void report(ConnectionProblem problem, String details) {
+        if (guards != null) {
+            guards.report(problem, details);
+        }
+    }
+
     private static String bindFailure(String address, Throwable cause) {
         final String text = String.valueOf(cause.getMessage());
         final String advice = SocketErrors.bindAdvice(cause);
@@ -264,6 +301,14 @@ public final class NettyTransport implements Transport {
         }
         final NettyConnection connection = register(channel, configure(channel), peer);
         connection.handler(handler);
+        if (tls.connectsWithTls()) {
+            connection.whenConnected(() -> connection.startTls(
+                    tls.newClientEngine(host, port),
+                    Math.max(
+                            1,
+                            TimeUnit.NANOSECONDS.toMillis(
+                                    timeoutNs - (loop.ticker().nanoTime() - startNs)))));
+        }
         channel.pipeline().addLast(connection.events());
         channel.unsafe().register(loop, new DefaultChannelPromise(channel, loop));
         resolveAndConnect(channel, host, port, timeoutNs).addListener(done -> {
@@ -347,6 +392,7 @@ public final class NettyTransport implements Transport {
         handover.receive().readInto(receiveBuffer);
         channel.config().setAllocator(allocator);
         final NettyConnection connection = register(channel, handover.receive(), handover.peer());
+        connection.adoptTls(handover.tls());
         accept(connection, handover.acceptor());
         final ChannelPromise registered = new DefaultChannelPromise(channel, loop);
         registered.addListener(done -> {
@@ -461,6 +507,7 @@ public final class NettyTransport implements Transport {
             while (!loop.isTerminated()) {
                 loop.runNow();
             }
+            handshakeThreads.close();
             chunks.close();
             receiveBuffer.release();
         }

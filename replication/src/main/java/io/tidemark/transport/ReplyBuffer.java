@@ -47,6 +47,14 @@ final class ReplyBuffer {
         }
     }
 
+    /** Like a read of these bytes followed by {@link #deliverTo}. */
+    void copyAndDeliver(ByteBuf source, FrameAssembler assembler) {
+        while (source.isReadable()) {
+            bytes.setIndex(kept, kept).writeBytes(source, Math.min(source.readableBytes(), CAPACITY - kept));
+            deliverTo(assembler);
+        }
+    }
+
     void release() {
         bytes.release();
     }

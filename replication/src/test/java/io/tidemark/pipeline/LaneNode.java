@@ -11,6 +11,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
+import io.tidemark.security.internal.BrokerSecurity;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -124,7 +125,8 @@ final class LaneNode {
                 new ConnectionHandoff(1),
                 throttle,
                 () -> 0,
-                GroupSettings.DEFAULT);
+                GroupSettings.DEFAULT,
+                BrokerSecurity.none());
     }
 
     private boolean lease(long candidate) {

@@ -17,6 +17,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.NettyTransport;
@@ -240,7 +241,8 @@ class LaneWakeUpTest {
                 new ConnectionHandoff(1),
                 new ReplicationThrottle(ReplicationThrottle.UNLIMITED),
                 () -> 0,
-                GroupSettings.DEFAULT));
+                GroupSettings.DEFAULT,
+                BrokerSecurity.none()));
     }
 
     private static AgentRunner run(LaneAgent lane) {

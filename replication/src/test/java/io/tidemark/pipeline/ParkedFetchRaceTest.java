@@ -17,6 +17,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -104,7 +105,8 @@ class ParkedFetchRaceTest {
                     new ConnectionHandoff(1),
                     new ReplicationThrottle(ReplicationThrottle.UNLIMITED),
                     () -> 0,
-                    GroupSettings.DEFAULT));
+                    GroupSettings.DEFAULT,
+                    BrokerSecurity.none()));
             syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
             lane.sync().wakeUp(() -> LockSupport.unpark(syncRunner.thread()));
             laneRunner = runner(lane, new LaneIdle(lane));

@@ -10,8 +10,10 @@ import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogSlice;
+import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.wire.MessageWriter;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,11 +36,16 @@ class SliceSendTest {
     @TempDir
     private Path dir = Path.of(".");
 
-    private final NettyTransport transport = new NettyTransport("test", FRAME_LENGTH_MAX);
+    private final NettyTransport transport =
+            new NettyTransport("test", FRAME_LENGTH_MAX, null, InetAddress::getByName, tls());
     private final RecordingHandler client = new RecordingHandler();
     private final RecordingHandler server = new RecordingHandler();
     private final MessageWriter writer = new MessageWriter();
     private final List<byte[]> batches = new ArrayList<>();
+
+    TlsEngines tls() {
+        return TlsEngines.none();
+    }
 
     @BeforeEach
     void connect() {

@@ -16,6 +16,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
 import io.tidemark.pipeline.LaneView;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportException;
 import io.tidemark.transport.TransportFactory;
 import java.io.IOException;
@@ -135,7 +136,8 @@ final class SimBroker {
                     transports,
                     (path, storeConfig) -> LogStore.open(path, storeConfig, files, epochClock, nanoClock),
                     world.knobs().sizes().limits(),
-                    world.knobs().sizes().fetch());
+                    world.knobs().sizes().fetch(),
+                    BrokerSecurity.none());
             broker = new BrokerAgents(
                     config, BrokerAgents.openStore(config, seams), coordination, seams, new SilentObserver());
         }

@@ -81,7 +81,7 @@ final class PemFile {
 
     private static PKCS8EncodedKeySpec decrypt(byte[] der, char @Nullable [] password)
             throws IOException, GeneralSecurityException {
-        if (password == null) {
+        if (password == null || password.length == 0) {
             throw new GeneralSecurityException("the private key is protected, and no password was given");
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(der);

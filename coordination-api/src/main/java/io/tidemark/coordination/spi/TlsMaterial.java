@@ -64,8 +64,20 @@ public final class TlsMaterial {
 
     private static X509ExtendedTrustManager trustManager(Optional<TlsStore> store)
             throws IOException, GeneralSecurityException {
+        return trustManagerOf(
+                store.isPresent()
+                        ? parseTrustStore(contents(store.get()), store.get().format(), password(store.get()))
+                        : null);
+    }
+
+    /**
+     * Returns a trust manager for the certificates of a store, or for the JDK's if it is null.
+     *
+     * @throws GeneralSecurityException if the JDK cannot create one
+     */
+    public static X509ExtendedTrustManager trustManagerOf(@Nullable KeyStore trusted) throws GeneralSecurityException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(store.isPresent() ? trustStore(store.get()) : null);
+        factory.init(trusted);
         for (TrustManager manager : factory.getTrustManagers()) {
             if (manager instanceof X509ExtendedTrustManager checking) {
                 return checking;
@@ -74,9 +86,16 @@ public final class TlsMaterial {
         throw new GeneralSecurityException("the JDK provides no X.509 trust manager");
     }
 
-    private static KeyStore trustStore(TlsStore store) throws IOException, GeneralSecurityException {
-        if (store.format() == TlsStore.Format.PKCS12) {
-            KeyStore read = pkcs12(store, password(store));
+    /**
+     * Parses the contents of a trust store file.
+     *
+     * @throws IOException if they are malformed or the password is wrong
+     * @throws GeneralSecurityException if they hold no usable certificate
+     */
+    public static KeyStore parseTrustStore(byte[] contents, TlsStore.Format format, char @Nullable [] password)
+            throws IOException, GeneralSecurityException {
+        if (format == TlsStore.Format.PKCS12) {
+            KeyStore read = pkcs12(contents, password);
             for (String alias : Collections.list(read.aliases())) {
                 if (read.isCertificateEntry(alias)) {
                     return read;
@@ -87,7 +106,7 @@ public final class TlsMaterial {
         }
         KeyStore trusted = emptyStore();
         int index = 0;
-        for (Certificate certificate : pem(store).certificates()) {
+        for (Certificate certificate : pem(contents).certificates()) {
             trusted.setCertificateEntry("trusted-" + index, certificate);
             index++;
         }
@@ -97,19 +116,33 @@ public final class TlsMaterial {
     private static KeyManagerFactory keyManagers(TlsStore store) throws IOException, GeneralSecurityException {
         char @Nullable [] password = password(store);
         char[] entryPassword = password == null ? new char[0] : password;
-        KeyStore own;
-        if (store.format() == TlsStore.Format.PKCS12) {
-            own = pkcs12(store, password);
-        } else {
-            PemFile file = pem(store);
-            List<Certificate> chain = file.certificates();
-            PrivateKey key = file.privateKey(password);
-            own = emptyStore();
-            own.setKeyEntry("own", key, entryPassword, chain.toArray(Certificate[]::new));
-        }
+        KeyStore own = parseKeyStore(contents(store), store.format(), password);
         KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(own, entryPassword);
         return factory;
+    }
+
+    /**
+     * Parses the contents of a key store file. The entry for a PEM key gets the same password, or an empty one.
+     *
+     * @throws IOException if they are malformed or the password is wrong
+     * @throws GeneralSecurityException if they hold no usable key and certificate
+     */
+    public static KeyStore parseKeyStore(byte[] contents, TlsStore.Format format, char @Nullable [] password)
+            throws IOException, GeneralSecurityException {
+        if (format == TlsStore.Format.PKCS12) {
+            return pkcs12(contents, password);
+        }
+        PemFile file = pem(contents);
+        List<Certificate> chain = file.certificates();
+        PrivateKey key = file.privateKey(password);
+        KeyStore own = emptyStore();
+        own.setKeyEntry("own", key, password == null ? new char[0] : password, chain.toArray(Certificate[]::new));
+        return own;
+    }
+
+    private static byte[] contents(TlsStore store) throws IOException {
+        return SystemSeam.readFile(store.file(), FILE_SIZE_BYTES_MAX);
     }
 
     private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
@@ -118,16 +151,15 @@ public final class TlsMaterial {
         return store;
     }
 
-    private static KeyStore pkcs12(TlsStore store, char @Nullable [] password)
+    private static KeyStore pkcs12(byte[] contents, char @Nullable [] password)
             throws IOException, GeneralSecurityException {
         KeyStore read = KeyStore.getInstance("PKCS12");
-        read.load(new ByteArrayInputStream(SystemSeam.readFile(store.file(), FILE_SIZE_BYTES_MAX)), password);
+        read.load(new ByteArrayInputStream(contents), password);
         return read;
     }
 
-    private static PemFile pem(TlsStore store) throws IOException {
+    private static PemFile pem(byte[] text) {
         // Non-ASCII bytes can occur only between the blocks.
-        byte[] text = SystemSeam.readFile(store.file(), FILE_SIZE_BYTES_MAX);
         return new PemFile(new String(text, StandardCharsets.ISO_8859_1));
     }
 

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 public enum ClusterType {
     /** Three broker JVMs and a client JVM. */
     TIDEMARK_TCP(null, Load.Option.FSYNC),
+    /** The same, with mutual TLS on every connection to a broker. */
+    TIDEMARK_TLS(null, Load.Option.FSYNC),
     /** Three broker JVMs, with the producer in the leader's. */
     TIDEMARK_EMBEDDED(null, Load.Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
@@ -38,6 +40,7 @@ public enum ClusterType {
     RunningCluster start(Path directory) throws Exception {
         return switch (this) {
             case TIDEMARK_TCP -> new TidemarkCluster(directory, 0);
+            case TIDEMARK_TLS -> TidemarkCluster.withTls(directory);
             case TIDEMARK_EMBEDDED -> new TidemarkCluster(directory, 1);
             case TIDEMARK_ONE_JVM -> new TidemarkCluster(directory, 3);
             case KAFKA -> new KafkaCluster(directory);

@@ -3,11 +3,15 @@ package io.tidemark.jmh.cluster;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.SendCallback;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.security.ClientAuth;
+import io.tidemark.security.SecurityConfig;
+import io.tidemark.security.internal.DevelopmentCa;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,11 +40,32 @@ final class TidemarkCluster implements RunningCluster {
                 "the brokers to start",
                 () -> IntStream.range(0, Startup.NODES).allMatch(id -> Files.exists(startedFile(directory, id))));
         isEmbedded = localBrokers > 0;
-        client = isEmbedded ? local.get(0).client() : Client.connect(coordination);
+        client = isEmbedded
+                ? local.get(0).client()
+                : Client.connect(
+                        coordination,
+                        ClientConfig.builder().security(security(directory)).build());
         Startup.await("all brokers and a controller", () -> {
             var cluster = client.admin().describeCluster();
             return cluster.brokers().size() == Startup.NODES && cluster.controller() >= 0;
         });
+    }
+
+    static TidemarkCluster withTls(Path directory) throws IOException {
+        DevelopmentCa.create(directory.resolve("tls")).issue("node");
+        return new TidemarkCluster(directory, 0);
+    }
+
+    /** Every process uses TLS if {@link #withTls} has written certificates. */
+    private static SecurityConfig security(Path directory) {
+        Path tls = directory.resolve("tls");
+        return Files.exists(tls)
+                ? SecurityConfig.builder()
+                        .keyStore(tls.resolve("node.pem"))
+                        .trustStore(tls.resolve("ca.crt"))
+                        .clientAuth(ClientAuth.REQUIRED)
+                        .build()
+                : SecurityConfig.none();
     }
 
     /** Runs one broker. */
@@ -54,6 +79,7 @@ final class TidemarkCluster implements RunningCluster {
                 .brokerId(id)
                 .dataDirectory(directory.resolve("broker-" + id))
                 .coordination(coordination)
+                .security(security(directory))
                 .build());
         try {
             Files.createFile(startedFile(directory, id));

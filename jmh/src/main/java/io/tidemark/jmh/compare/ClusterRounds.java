@@ -81,7 +81,7 @@ final class ClusterRounds {
                 switch (type) {
                     case KAFKA -> 70;
                     case JRAFT -> 40;
-                    case TIDEMARK_TCP -> 25;
+                    case TIDEMARK_TCP, TIDEMARK_TLS -> 25;
                     case TIDEMARK_EMBEDDED, TIDEMARK_ONE_JVM -> 18;
                     case AERON -> 12;
                 });

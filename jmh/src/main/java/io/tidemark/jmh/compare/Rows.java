@@ -23,6 +23,7 @@ final class Rows {
 
     private Rows() {
         throughput();
+        tls();
         latency();
         fsynced();
         appends();
@@ -66,6 +67,21 @@ final class Rows {
                     bytes == 100 ? 8.0 : 3.0,
                     cluster(OURS, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
                     kafka);
+        }
+    }
+
+    private void tls() {
+        section = "TLS";
+        for (int bytes : VALUE_BYTES) {
+            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
+            add(
+                    "tls-" + bytes,
+                    size(bytes) + ", replicated, with mutual TLS",
+                    "records/s",
+                    Kind.RATE,
+                    0.5,
+                    cluster(OURS, ClusterType.TIDEMARK_TLS, load, "rate"),
+                    cluster("plaintext", ClusterType.TIDEMARK_TCP, load, "rate"));
         }
     }
 

@@ -25,6 +25,7 @@ import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneCounters;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.pipeline.LeaseRule;
+import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +56,8 @@ public final class BrokerAgents {
             TransportFactory transports,
             Stores stores,
             LaneLimits limits,
-            FetchConfig fetch) {}
+            FetchConfig fetch,
+            BrokerSecurity security) {}
 
     /** Opens or creates a data directory. */
     @FunctionalInterface
@@ -123,7 +125,8 @@ public final class BrokerAgents {
                     handoff,
                     throttle,
                     seams.epochClock(),
-                    new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes()))));
+                    new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes()),
+                    seams.security())));
         }
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));

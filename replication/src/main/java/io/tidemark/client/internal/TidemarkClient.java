@@ -11,6 +11,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.metrics.Metric;
+import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportFactory;
 import java.time.Duration;
@@ -49,8 +50,11 @@ public final class TidemarkClient implements Client {
     public static TidemarkClient connect(String target, ClientConfig config) {
         Objects.requireNonNull(target, "target");
         Objects.requireNonNull(config, "config");
-        final TidemarkClient client =
-                connect(BrokerAddresses.of(target, config), config, NettyTransport.factory(), SYSTEM_CLOCKS);
+        final TidemarkClient client = connect(
+                BrokerAddresses.of(target, config),
+                config,
+                NettyTransport.factory(TlsEngines.ofClient(config.security())),
+                SYSTEM_CLOCKS);
         if (target.contains("://")) {
             client.agent.discoverWith(
                     new BrokerDiscovery(() -> BrokerAddresses.of(target, config).addresses()));

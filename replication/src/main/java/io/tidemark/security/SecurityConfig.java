@@ -1,0 +1,335 @@
+package io.tidemark.security;
+
+import io.tidemark.coordination.Secret;
+import io.tidemark.coordination.TlsStore;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The security settings of a broker or a client. Immutable; {@link #toString} reveals no secrets. Files are read when
+ * the broker or client starts, and again when they change.
+ */
+public final class SecurityConfig {
+    /** The properties keys that {@link #from} reads. */
+    public static final Set<String> KEYS = SecuritySetting.parsers().keySet();
+
+    private static final List<String> TLS_VERSIONS = List.of("TLSv1.3", "TLSv1.2");
+
+    private final Map<String, Object> values;
+
+    private SecurityConfig(Map<String, Object> values) {
+        this.values = new TreeMap<>(values);
+    }
+
+    /** Returns settings without encryption, authentication or authorization. */
+    public static SecurityConfig none() {
+        return new SecurityConfig(Map.of());
+    }
+
+    /** Returns a builder with default values. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /**
+     * Parses the {@link #KEYS} and ignores all other keys. A password is given as its text, as
+     * <code>${env:NAME}</code>, or as the path of a file under its key with the suffix {@code .file}.
+     *
+     * @throws IllegalArgumentException listing every invalid or conflicting value
+     */
+    public static SecurityConfig from(Properties properties) {
+        Builder builder = builder();
+        List<String> problems = new ArrayList<>();
+        SecuritySetting.parsers().forEach((key, parser) -> {
+            Object given = properties.containsKey(key) ? properties.get(key) : properties.getProperty(key);
+            if (given == null) {
+                return;
+            }
+            try {
+                Object value = parser.function().apply(text(given));
+                Object other = builder.values.put(parser.setting().key(), value);
+                if (other != null && !other.equals(value)) {
+                    problems.add(key + " conflicts with another key for the same setting; remove one");
+                }
+            } catch (IllegalArgumentException invalid) {
+                problems.add(key + " " + invalid.getMessage());
+            }
+        });
+        return builder.build(problems);
+    }
+
+    private static String text(Object value) {
+        if (value instanceof Collection<?> items) {
+            return items.stream().map(String::valueOf).collect(Collectors.joining(","));
+        }
+        return value instanceof Class<?> type
+                ? type.getName()
+                : value.toString().strip();
+    }
+
+    /** Returns a builder with these settings. */
+    public Builder toBuilder() {
+        Builder builder = builder();
+        builder.values.putAll(values);
+        return builder;
+    }
+
+    /** Returns how outgoing connections are protected. */
+    public SecurityProtocol protocol() {
+        boolean hasTls = values.keySet().stream().anyMatch(key -> key.startsWith("ssl."));
+        return SecuritySetting.PROTOCOL.get(values).orElse(hasTls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT);
+    }
+
+    /** Returns whether a broker with a key store also accepts plaintext. */
+    public boolean allowPlaintext() {
+        return SecuritySetting.ALLOW_PLAINTEXT.get(values).orElse(false);
+    }
+
+    /** Returns the file with this side's certificate chain and private key. */
+    public Optional<Path> keyStore() {
+        return SecuritySetting.KEY_STORE.get(values);
+    }
+
+    /** Returns the format of the key store. */
+    public Optional<TlsStore.Format> keyStoreType() {
+        return SecuritySetting.KEY_STORE_TYPE.get(values);
+    }
+
+    /** Returns the password of the key store. */
+    public Optional<Secret> keyStorePassword() {
+        return SecuritySetting.KEY_STORE_PASSWORD.get(values);
+    }
+
+    /** Returns the PEM file with the private key, for a PEM key store that holds only certificates. */
+    public Optional<Path> keyFile() {
+        return SecuritySetting.KEY_FILE.get(values);
+    }
+
+    /** Returns the password of the private key. */
+    public Optional<Secret> keyPassword() {
+        return SecuritySetting.KEY_PASSWORD.get(values);
+    }
+
+    /** Returns the file with the trusted certificates. */
+    public Optional<Path> trustStore() {
+        return SecuritySetting.TRUST_STORE.get(values);
+    }
+
+    /** Returns the format of the trust store. */
+    public Optional<TlsStore.Format> trustStoreType() {
+        return SecuritySetting.TRUST_STORE_TYPE.get(values);
+    }
+
+    /** Returns the password of the trust store. */
+    public Optional<Secret> trustStorePassword() {
+        return SecuritySetting.TRUST_STORE_PASSWORD.get(values);
+    }
+
+    /** Returns whether a broker asks its peers for a certificate. */
+    public ClientAuth clientAuth() {
+        return SecuritySetting.CLIENT_AUTH.get(values).orElse(ClientAuth.NONE);
+    }
+
+    /** Returns whether a broker's certificate must name the host that was connected to. */
+    public boolean verifyHostname() {
+        return SecuritySetting.VERIFY_HOSTNAME.get(values).orElse(true);
+    }
+
+    /** Returns the enabled TLS versions. */
+    public List<String> tlsVersions() {
+        return SecuritySetting.TLS_VERSIONS.get(values).orElse(TLS_VERSIONS);
+    }
+
+    /** Returns the enabled cipher suites, in order of preference. */
+    public List<String> cipherSuites() {
+        return SecuritySetting.CIPHER_SUITES.get(values).orElse(List.of());
+    }
+
+    /** Returns how often the configured files are checked for changes. */
+    public Duration reloadInterval() {
+        return SecuritySetting.RELOAD_INTERVAL.get(values).orElse(Duration.ofSeconds(1));
+    }
+
+    private void check(List<String> problems) {
+        requires(SecuritySetting.KEY_STORE_PASSWORD, SecuritySetting.KEY_STORE, problems);
+        requires(SecuritySetting.KEY_FILE, SecuritySetting.KEY_STORE, problems);
+        requires(SecuritySetting.KEY_PASSWORD, SecuritySetting.KEY_STORE, problems);
+        requires(SecuritySetting.TRUST_STORE_PASSWORD, SecuritySetting.TRUST_STORE, problems);
+        if (tlsVersions().isEmpty() || !TLS_VERSIONS.containsAll(tlsVersions())) {
+            problems.add("ssl.enabled.protocols must be TLSv1.3, TLSv1.2 or both: value=" + tlsVersions());
+        }
+        if (reloadInterval().compareTo(Duration.ofMillis(10)) < 0
+                || reloadInterval().compareTo(Duration.ofDays(1)) > 0) {
+            problems.add("security.reload.interval.ms must be between 10 ms and 1 day: value=" + reloadInterval());
+        }
+    }
+
+    private void requires(SecuritySetting<?> setting, SecuritySetting<?> needed, List<String> problems) {
+        if (values.containsKey(setting.key()) && !values.containsKey(needed.key())) {
+            problems.add(setting.key() + " is set, but " + needed.key() + " is not");
+        }
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SecurityConfig that && values.equals(that.values);
+    }
+
+    @Override
+    public int hashCode() {
+        return values.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return "SecurityConfig" + values;
+    }
+
+    /** Builds a {@link SecurityConfig}. Not thread-safe. */
+    public static final class Builder {
+        private final Map<String, Object> values = new TreeMap<>();
+
+        private Builder() {}
+
+        private <T> Builder set(SecuritySetting<T> setting, T value) {
+            values.put(setting.key(), Objects.requireNonNull(value, setting.key()));
+            return this;
+        }
+
+        /**
+         * Sets how outgoing connections are protected. Default: TLS if any TLS setting is present. Key: {@code
+         * security.protocol} or {@code security.inter.broker.protocol}.
+         */
+        public Builder protocol(SecurityProtocol value) {
+            return set(SecuritySetting.PROTOCOL, value);
+        }
+
+        /**
+         * Sets whether a broker with a key store also accepts plaintext. Default false. Key: {@code
+         * security.allow.plaintext}.
+         */
+        public Builder allowPlaintext(boolean value) {
+            return set(SecuritySetting.ALLOW_PLAINTEXT, value);
+        }
+
+        /**
+         * Sets the file with this side's certificate chain and private key. A broker that has one accepts TLS. Key:
+         * {@code ssl.keystore.location}.
+         */
+        public Builder keyStore(Path value) {
+            return set(SecuritySetting.KEY_STORE, value);
+        }
+
+        /** Sets the format of the key store. Default: detected from the contents. Key: {@code ssl.keystore.type}. */
+        public Builder keyStoreType(TlsStore.Format value) {
+            return set(SecuritySetting.KEY_STORE_TYPE, value);
+        }
+
+        /** Sets the password of the key store. Key: {@code ssl.keystore.password}. */
+        public Builder keyStorePassword(Secret value) {
+            return set(SecuritySetting.KEY_STORE_PASSWORD, value);
+        }
+
+        /**
+         * Sets the PEM file with the private key, for a PEM key store that holds only certificates. Key: {@code
+         * ssl.key.location}.
+         */
+        public Builder keyFile(Path value) {
+            return set(SecuritySetting.KEY_FILE, value);
+        }
+
+        /** Sets the password of the private key. Default: that of the key store. Key: {@code ssl.key.password}. */
+        public Builder keyPassword(Secret value) {
+            return set(SecuritySetting.KEY_PASSWORD, value);
+        }
+
+        /**
+         * Sets the file with the trusted certificates. Default: the JDK's trust store. Key: {@code
+         * ssl.truststore.location}.
+         */
+        public Builder trustStore(Path value) {
+            return set(SecuritySetting.TRUST_STORE, value);
+        }
+
+        /**
+         * Sets the format of the trust store. Default: detected from the contents. Key: {@code ssl.truststore.type}.
+         */
+        public Builder trustStoreType(TlsStore.Format value) {
+            return set(SecuritySetting.TRUST_STORE_TYPE, value);
+        }
+
+        /** Sets the password of the trust store. Key: {@code ssl.truststore.password}. */
+        public Builder trustStorePassword(Secret value) {
+            return set(SecuritySetting.TRUST_STORE_PASSWORD, value);
+        }
+
+        /**
+         * Sets whether a broker asks its peers for a certificate. Default {@link ClientAuth#NONE}. Key: {@code
+         * ssl.client.auth}.
+         */
+        public Builder clientAuth(ClientAuth value) {
+            return set(SecuritySetting.CLIENT_AUTH, value);
+        }
+
+        /**
+         * Sets whether a broker's certificate must name the host that was connected to. Default true. Key: {@code
+         * ssl.endpoint.identification.algorithm} ({@code https} or empty).
+         */
+        public Builder verifyHostname(boolean value) {
+            return set(SecuritySetting.VERIFY_HOSTNAME, value);
+        }
+
+        /**
+         * Sets the enabled TLS versions. {@code TLSv1.3}, {@code TLSv1.2} or, by default, both. Key: {@code
+         * ssl.enabled.protocols}.
+         */
+        public Builder tlsVersions(List<String> value) {
+            return set(SecuritySetting.TLS_VERSIONS, List.copyOf(value));
+        }
+
+        /**
+         * Sets the enabled cipher suites, in order of preference. Default empty, for AES-GCM and ChaCha20 with forward
+         * secrecy. Key: {@code ssl.cipher.suites}.
+         */
+        public Builder cipherSuites(List<String> value) {
+            return set(SecuritySetting.CIPHER_SUITES, List.copyOf(value));
+        }
+
+        /**
+         * Sets how often the configured files are checked for changes. 10 ms to 1 day; default 1 s. Key: {@code
+         * security.reload.interval.ms}.
+         */
+        public Builder reloadInterval(Duration value) {
+            return set(SecuritySetting.RELOAD_INTERVAL, value);
+        }
+
+        /**
+         * Validates the values and returns the settings. Does no I/O.
+         *
+         * @throws IllegalArgumentException listing every invalid or conflicting value
+         */
+        public SecurityConfig build() {
+            return build(new ArrayList<>());
+        }
+
+        private SecurityConfig build(List<String> problems) {
+            SecurityConfig config = new SecurityConfig(values);
+            config.check(problems);
+            if (!problems.isEmpty()) {
+                throw new IllegalArgumentException(String.join("; ", problems));
+            }
+            return config;
+        }
+    }
+}

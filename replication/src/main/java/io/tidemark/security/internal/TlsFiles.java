@@ -1,0 +1,168 @@
+package io.tidemark.security.internal;
+
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.Secret;
+import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.security.SecurityConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * The contents of the configured TLS files at one moment. Methods throw IllegalArgumentException with the key and the
+ * file, and never quote contents.
+ */
+final class TlsFiles {
+    private static final int FILE_BYTES_MAX = 16 * 1024 * 1024;
+    private static final String KEY_STORE = "ssl.keystore.location";
+    private static final String TRUST_STORE = "ssl.truststore.location";
+    private static final Map<String, String> SIGNATURES =
+            Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
+
+    private final SecurityConfig config;
+
+    // One character per byte.
+    private final String keys;
+    private final String trust;
+
+    TlsFiles(SecurityConfig config) {
+        this.config = config;
+        this.keys = read(KEY_STORE, config.keyStore()) + read("ssl.key.location", config.keyFile());
+        this.trust = read(TRUST_STORE, config.trustStore());
+    }
+
+    boolean hasSameContents(TlsFiles other) {
+        return keys.equals(other.keys) && trust.equals(other.trust);
+    }
+
+    X509ExtendedTrustManager trustManager() {
+        try {
+            return TlsMaterial.trustManagerOf(
+                    config.trustStore().isEmpty()
+                            ? null
+                            : TlsMaterial.parseTrustStore(
+                                    bytes(trust),
+                                    format(config.trustStoreType(), trust),
+                                    config.trustStorePassword().isEmpty()
+                                            ? null
+                                            : reveal(config.trustStorePassword())));
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
+            throw unusable(TRUST_STORE, config.trustStore(), e);
+        }
+    }
+
+    KeyManager[] keyManagers() {
+        if (config.keyStore().isEmpty()) {
+            return new KeyManager[0];
+        }
+        try {
+            TlsStore.Format format = format(config.keyStoreType(), keys);
+            char[] keyPassword = reveal(config.keyPassword().or(config::keyStorePassword));
+            KeyStore store = TlsMaterial.parseKeyStore(
+                    bytes(keys),
+                    format,
+                    format == TlsStore.Format.PEM ? keyPassword : reveal(config.keyStorePassword()));
+            checkKeys(store, keyPassword);
+            KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            factory.init(store, keyPassword);
+            return factory.getKeyManagers();
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
+            throw unusable(KEY_STORE, config.keyStore(), e);
+        }
+    }
+
+    private static void checkKeys(KeyStore store, char[] password) throws GeneralSecurityException {
+        boolean hasKey = false;
+        for (String alias : Collections.list(store.aliases())) {
+            if (store.getKey(alias, password) instanceof PrivateKey key
+                    && store.getCertificate(alias) instanceof X509Certificate certificate) {
+                checkValidity(certificate);
+                checkPair(key, certificate);
+                hasKey = true;
+            }
+        }
+        if (!hasKey) {
+            throw new GeneralSecurityException("the file holds no private key with a certificate");
+        }
+    }
+
+    private static void checkValidity(X509Certificate certificate) throws CertificateException {
+        try {
+            certificate.checkValidity();
+        } catch (CertificateException e) {
+            throw new CertificateException(
+                    "the certificate has expired or is not valid yet (" + e.getMessage() + ")", e);
+        }
+    }
+
+    /** The JDK loads a mismatched pair, as when only one of two files has been renewed, and fails every handshake. */
+    private static void checkPair(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+        String algorithm = SIGNATURES.get(key.getAlgorithm());
+        if (algorithm == null) {
+            return;
+        }
+        if (key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
+            Signature signature = Signature.getInstance(algorithm);
+            signature.initSign(key);
+            signature.update((byte) 1);
+            byte[] signed = signature.sign();
+            signature.initVerify(certificate.getPublicKey());
+            signature.update((byte) 1);
+            if (signature.verify(signed)) {
+                return;
+            }
+        }
+        throw new GeneralSecurityException("the private key does not belong to the first certificate");
+    }
+
+    private static TlsStore.Format format(Optional<TlsStore.Format> configured, String contents) throws IOException {
+        int lastBlock = contents.lastIndexOf("-----BEGIN");
+        if (lastBlock >= 0 && !contents.substring(lastBlock).matches("(?s).*-----END [^-]+-----.*")) {
+            throw new IOException("the file ends inside a PEM block");
+        }
+        return configured.orElse(contents.isEmpty() || lastBlock >= 0 ? TlsStore.Format.PEM : TlsStore.Format.PKCS12);
+    }
+
+    private static char[] reveal(Optional<Secret> password) {
+        return password.map(Secret::reveal).orElse("").toCharArray();
+    }
+
+    private static byte[] bytes(String contents) {
+        return contents.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    private static String read(String key, Optional<Path> file) {
+        try {
+            return file.isEmpty()
+                    ? ""
+                    : new String(SystemSeam.readFile(file.get(), FILE_BYTES_MAX), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(
+                    key + " cannot be read: file=" + file.get().toAbsolutePath() + ", cause="
+                            + e.getClass().getSimpleName() + "; check its path and permissions",
+                    e);
+        }
+    }
+
+    private static IllegalArgumentException unusable(String key, Optional<Path> file, Exception cause) {
+        return new IllegalArgumentException(
+                key + " cannot be used: file=" + file.map(Path::toString).orElse("the JDK's default") + ", cause="
+                        + (cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage())
+                        + "; check its contents, format and password",
+                cause);
+    }
+}
