@@ -79,6 +79,11 @@ final class BenchmarkCluster implements AutoCloseable {
         return leader.counters().getOrDefault("records.appended.local", 0L);
     }
 
+    void readMetrics() {
+        brokers.forEach(Broker::metrics);
+        client.metrics();
+    }
+
     private static void await(String what, BooleanSupplier condition) {
         long startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {

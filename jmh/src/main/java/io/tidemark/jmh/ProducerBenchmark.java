@@ -106,6 +106,10 @@ public abstract class ProducerBenchmark {
         }
     }
 
+    final BenchmarkCluster cluster() {
+        return cluster;
+    }
+
     /** Sends one record and waits for its acknowledgement. */
     final RecordPosition sendOne() {
         RecordPosition position = producer.send(topic, 0, null, value).join();

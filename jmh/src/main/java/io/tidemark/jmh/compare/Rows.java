@@ -30,6 +30,7 @@ final class Rows {
         reads();
         allocation();
         partitions();
+        metrics();
     }
 
     /** Returns the rows whose ids start with one of the prefixes, or all if there is none. */
@@ -288,6 +289,27 @@ final class Rows {
                 3,
                 1000,
                 List.of("partitions=" + partitions, "brokers=" + brokers));
+    }
+
+    private void metrics() {
+        section = "Metrics";
+        String[] embedded = {"client=embedded", "valueBytes=100"};
+        add(
+                "metrics-recording",
+                "Recording the metrics of a batch",
+                "µs",
+                Kind.COST,
+                0.02,
+                score(OURS, jmh("MetricsBenchmark.recordBatch", 2, 3)),
+                score("round trip of one record", jmh("PipelineBenchmark.singleRecord", 6, 3, embedded)));
+        add(
+                "metrics-snapshots",
+                "Producing with ten snapshots per second",
+                "records/s",
+                Kind.RATE,
+                0.98,
+                score(OURS, jmh("SnapshotBenchmark.fullBatches", 6, 6, embedded)),
+                score("no snapshots", jmh("PipelineBenchmark.fullBatches", 6, 6, embedded)));
     }
 
     private void allocation() {
