@@ -22,6 +22,7 @@
     <module>coordination-zk</module>
     <module>coordination-etcd</module>
     <module>replication</module>
+    <module>integrations/micrometer</module>
     <module>sim</module>
     <module>tools</module>
     <module>examples</module>

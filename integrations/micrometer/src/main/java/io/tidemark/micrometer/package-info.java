@@ -1,0 +1,5 @@
+/** A Micrometer binder for brokers and clients. */
+@NullMarked
+package io.tidemark.micrometer;
+
+import org.jspecify.annotations.NullMarked;
