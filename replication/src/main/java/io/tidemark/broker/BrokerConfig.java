@@ -6,9 +6,12 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.security.SecurityConfig;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -113,7 +116,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
     }
 
     /**
-     * Parses a configuration from properties.
+     * Parses a configuration from properties. Kafka's names are accepted where the meaning is the same, and its tuning
+     * keys are ignored with a warning.
      *
      * @param properties values for the keys documented in {@link Builder}; absent keys keep their defaults
      * @return the configuration
@@ -121,7 +125,17 @@ public record BrokerConfig(BrokerConfig.Values values) {
      *     unusable
      */
     public static BrokerConfig from(Properties properties) {
-        return BrokerProperties.parse(properties).build();
+        return from(properties, new Properties());
+    }
+
+    /** Like {@link #from(Properties)}. An override replaces a setting whichever of its names either side uses. */
+    public static BrokerConfig from(Properties properties, Properties overrides) {
+        return BrokerProperties.parse(properties, overrides);
+    }
+
+    /** Returns the sorted properties keys, without Kafka's other names for them. */
+    public static Set<String> keys() {
+        return BrokerProperties.keys();
     }
 
     /** Returns the broker id. */
@@ -237,6 +251,21 @@ public record BrokerConfig(BrokerConfig.Values values) {
     /** Returns the default min ISR of new topics. */
     public int minIsr() {
         return BrokerSetting.MIN_ISR.get(values.byName);
+    }
+
+    /** Returns the default partition count of new topics. */
+    public int defaultPartitions() {
+        return BrokerSetting.DEFAULT_PARTITIONS.get(values.byName);
+    }
+
+    /** Returns the default replication factor of new topics; below 1 if it depends on the number of brokers. */
+    public int defaultReplicationFactor() {
+        return BrokerSetting.DEFAULT_REPLICATION_FACTOR.get(values.byName);
+    }
+
+    /** Returns the topic settings that are stored with each new topic that does not set them. */
+    public Map<String, String> topicDefaults() {
+        return BrokerSetting.TOPIC_DEFAULTS.get(values.byName);
     }
 
     /** Returns whether topics may be deleted. */
@@ -546,6 +575,29 @@ public record BrokerConfig(BrokerConfig.Values values) {
         /** Sets the default min ISR of new topics. 1 to 100; default 2. Key: {@code min.isr}. */
         public Builder minIsr(int value) {
             return set(BrokerSetting.MIN_ISR, value);
+        }
+
+        /** Sets the default partition count of new topics. 1 to 10,000; default 3. Key: {@code num.partitions}. */
+        public Builder defaultPartitions(int value) {
+            return set(BrokerSetting.DEFAULT_PARTITIONS, value);
+        }
+
+        /**
+         * Sets the default replication factor of new topics. 1 to 100; the default, -1, means 3, or 1 if only one
+         * broker is running. Key: {@code default.replication.factor}.
+         */
+        public Builder defaultReplicationFactor(int value) {
+            return set(BrokerSetting.DEFAULT_REPLICATION_FACTOR, value);
+        }
+
+        /**
+         * Sets a topic setting, such as {@code cleanup.policy}, for new topics that do not set it. The controller's
+         * value applies, and existing topics do not change. Key: the name of the setting.
+         */
+        public Builder topicDefault(String name, String value) {
+            Map<String, String> settings = new TreeMap<>(BrokerSetting.TOPIC_DEFAULTS.get(values));
+            settings.put(name, value);
+            return set(BrokerSetting.TOPIC_DEFAULTS, Collections.unmodifiableMap(settings));
         }
 
         /**

@@ -5,18 +5,26 @@ import static io.tidemark.broker.BrokerSetting.parseEnum;
 import static io.tidemark.broker.BrokerSetting.parseMillis;
 import static io.tidemark.broker.BrokerSetting.parseTimeLimit;
 
+import io.tidemark.broker.GivenProperties.Value;
+import io.tidemark.controller.TopicConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.log.TimestampType;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.text.LogText;
 import java.nio.file.InvalidPathException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Parses a {@link BrokerConfig} from properties. */
 final class BrokerProperties {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerConfig.class);
     private static final Map<String, BiConsumer<BrokerConfig.Builder, String>> SETTERS = setters();
 
     /** The prefix for the keys of {@link CoordinationSecurity}. */
@@ -24,49 +32,81 @@ final class BrokerProperties {
 
     private BrokerProperties() {}
 
-    /** Parses all keys. Throws one exception that lists every unknown key and malformed value. */
-    static BrokerConfig.Builder parse(Properties properties) {
+    static Set<String> keys() {
+        Set<String> keys = new TreeSet<>(SETTERS.keySet());
+        keys.addAll(SecurityConfig.KEYS);
+        CoordinationSecurity.SETTINGS.forEach(name -> keys.add(SECURITY + name));
+        return keys;
+    }
+
+    static BrokerConfig parse(Properties properties, Properties overrides) {
+        GivenProperties given = new GivenProperties(properties, overrides);
+        BrokerConfig config = parse(given);
+        given.warnings().forEach(warning -> LOG.warn("{}", LogText.escape(warning)));
+        return config;
+    }
+
+    /** Parses all keys. Throws one exception that lists the unknown keys and malformed values. */
+    static BrokerConfig parse(GivenProperties given) {
         BrokerConfig.Builder builder = BrokerConfig.builder();
-        ConfigProblems problems = new ConfigProblems();
-        Map<String, String> security = new TreeMap<>();
-        for (String key : new TreeSet<>(properties.stringPropertyNames())) {
-            if (SecurityConfig.KEYS.contains(key)) {
-                continue;
-            }
-            String name = key.startsWith(SECURITY) ? key.substring(SECURITY.length()) : "";
-            if (CoordinationSecurity.SETTINGS.contains(name)) {
-                security.put(name, properties.getProperty(key));
-                continue;
-            }
-            BiConsumer<BrokerConfig.Builder, String> setter = SETTERS.get(key);
-            if (setter == null) {
-                problems.add("unknown key: key=" + key + ", known=" + SETTERS.keySet() + ", and " + SECURITY
-                        + " with one of " + CoordinationSecurity.SETTINGS);
-                continue;
-            }
-            String text = properties.getProperty(key).trim();
-            try {
-                setter.accept(builder, text);
-            } catch (NumberFormatException notANumber) {
-                problems.add(key + " must be a whole number: " + key + "=" + text);
-            } catch (InvalidPathException notAPath) {
-                problems.add(key + " must be a path: " + key + "=" + text);
-            } catch (IllegalArgumentException notAChoice) {
-                problems.add(key + " must be " + notAChoice.getMessage() + ": " + key + "=" + text);
-            }
-        }
+        parseSecurity(given, builder);
+        SETTERS.keySet().stream().filter(given::has).forEach(key -> given.offer(key, key, text -> text));
+        KafkaAliases.offer(given);
+        KafkaListeners.offer(given);
+        Set<String> known = keys();
+        known.addAll(KafkaAliases.names());
+        known.addAll(KafkaListeners.KEYS);
+        UnusedKeys.check(given, known);
+
+        Map<String, Value> values = given.resolve();
+        KafkaAliases.adjust(values);
+        values.forEach((key, value) -> set(builder, key, value, given));
+        given.problems().throwIfAny();
+        KafkaListeners.defaultAdvertisedHost(values).ifPresent(builder::advertisedHost);
+        return builder.build();
+    }
+
+    private static void set(BrokerConfig.Builder builder, String key, Value value, GivenProperties given) {
+        String source = value.source();
+        String written = source + "=" + given.read(source);
+        ConfigProblems problems = given.problems();
         try {
-            builder.coordinationSecurity(CoordinationSecurity.from(security));
+            Objects.requireNonNull(SETTERS.get(key)).accept(builder, value.text());
+            if (!source.equals(key)) {
+                // The builder checks ranges too, but under a name that the file does not have.
+                ConfigProblems ranges = new ConfigProblems();
+                BrokerSetting.all().stream()
+                        .filter(setting -> setting.key().equals(key))
+                        .forEach(setting -> setting.checkText(value.text(), ranges));
+                ranges.list().forEach(problem -> problems.add(problem + " (from " + written + ")"));
+            }
+        } catch (NumberFormatException notANumber) {
+            boolean isTooLarge = value.text().matches("\\d+");
+            problems.add(source + (isTooLarge ? " is too large: " : " must be a whole number: ") + written);
+        } catch (InvalidPathException notAPath) {
+            problems.add(source + " must be a path: " + written);
+        } catch (IllegalArgumentException notAChoice) {
+            problems.add(source + " must be " + notAChoice.getMessage() + ": " + written);
+        }
+    }
+
+    private static void parseSecurity(GivenProperties given, BrokerConfig.Builder builder) {
+        Map<String, String> coordination = new TreeMap<>();
+        CoordinationSecurity.SETTINGS.stream()
+                .filter(name -> given.has(SECURITY + name))
+                .forEach(name -> coordination.put(name, given.read(SECURITY + name)));
+        try {
+            builder.coordinationSecurity(CoordinationSecurity.from(coordination));
         } catch (IllegalArgumentException unusable) {
-            problems.add("coordination security: " + unusable.getMessage());
+            given.problems().add("coordination security: " + unusable.getMessage());
         }
+        Properties security = new Properties();
+        SecurityConfig.KEYS.stream().filter(given::has).forEach(key -> security.setProperty(key, given.read(key)));
         try {
-            builder.security(SecurityConfig.from(properties));
+            builder.security(SecurityConfig.from(security));
         } catch (IllegalArgumentException invalid) {
-            problems.add(String.valueOf(invalid.getMessage()));
+            given.problems().add(String.valueOf(invalid.getMessage()));
         }
-        problems.throwIfAny();
-        return builder;
     }
 
     private static Map<String, BiConsumer<BrokerConfig.Builder, String>> setters() {
@@ -75,6 +115,9 @@ final class BrokerProperties {
             if (!setting.key().isEmpty()) {
                 setters.put(setting.key(), setting::parseInto);
             }
+        }
+        for (String name : TopicConfig.NAMES) {
+            setters.putIfAbsent(name, (builder, text) -> builder.topicDefault(name, text));
         }
         // These keys each set one component of a nested configuration.
         setters.put(

@@ -6,6 +6,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
+import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -81,6 +83,11 @@ record BrokerSetting<T>(
     static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
             choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.STOP);
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
+    static final BrokerSetting<Integer> DEFAULT_PARTITIONS = integer(
+            "defaultPartitions", "num.partitions", TopicCreation.PARTITIONS_DEFAULT, 1, TopicCreation.PARTITIONS_MAX);
+    static final BrokerSetting<Integer> DEFAULT_REPLICATION_FACTOR =
+            integer("defaultReplicationFactor", "default.replication.factor", -1, -1, 100);
+    static final BrokerSetting<Map<String, String>> TOPIC_DEFAULTS = withoutKey("topicDefaults", Map.of());
     static final BrokerSetting<Boolean> DELETE_TOPIC_ENABLE =
             of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
     static final BrokerSetting<Duration> OFFSETS_RETENTION =
@@ -129,6 +136,10 @@ record BrokerSetting<T>(
 
     void check(Map<String, Object> values, ConfigProblems problems) {
         validator.accept(get(values), problems);
+    }
+
+    void checkText(String text, ConfigProblems problems) {
+        validator.accept(parser.apply(text), problems);
     }
 
     void parseInto(BrokerConfig.Builder builder, String text) {
@@ -213,7 +224,7 @@ record BrokerSetting<T>(
     }
 
     static boolean parseBoolean(String text) {
-        return switch (text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
             case "true" -> true;
             case "false" -> false;
             default -> throw new IllegalArgumentException("true or false");
@@ -223,7 +234,7 @@ record BrokerSetting<T>(
     static <E extends Enum<E>> E parseEnum(Class<E> type, String text) {
         Set<E> choices = EnumSet.allOf(type);
         for (E choice : choices) {
-            if (choice.name().equals(text)) {
+            if (choice.name().equalsIgnoreCase(text.replace('-', '_'))) {
                 return choice;
             }
         }
@@ -236,7 +247,7 @@ record BrokerSetting<T>(
 
     static Duration parseTimeLimit(String text) {
         long value = Long.parseLong(text);
-        return value == NO_LIMIT ? LogConfig.FOREVER : ofMillis(value);
+        return value == NO_LIMIT || value == Long.MAX_VALUE ? LogConfig.FOREVER : ofMillis(value);
     }
 
     private static long parseLimit(String text) {

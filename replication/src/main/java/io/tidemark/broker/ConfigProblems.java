@@ -1,7 +1,10 @@
 package io.tidemark.broker;
 
+import io.tidemark.controller.TopicConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.security.internal.BrokerSecurity;
+import io.tidemark.text.LogText;
+import io.tidemark.text.Spelling;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +41,7 @@ final class ConfigProblems {
         checkCoordination(BrokerSetting.COORDINATION.get(values));
         checkHosts(BrokerSetting.HOST.get(values), BrokerSetting.ADVERTISED_HOST.get(values));
         checkRack(BrokerSetting.RACK.get(values));
+        checkTopicDefaults(BrokerSetting.TOPIC_DEFAULTS.get(values));
         checkReplicaLag(BrokerSetting.SESSION_TTL.get(values), BrokerSetting.REPLICA_LAG_MAX.get(values));
         checkSegments(BrokerSetting.SEGMENT_BYTES.get(values), BrokerSetting.BATCH_BYTES_MAX.get(values));
         BrokerSecurity.problems(BrokerSetting.SECURITY.get(values)).forEach(this::add);
@@ -81,6 +85,19 @@ final class ConfigProblems {
         }
     }
 
+    private void checkTopicDefaults(Map<String, String> settings) {
+        for (String name : settings.keySet()) {
+            if (!TopicConfig.NAMES.contains(name)) {
+                add("unknown topic default: name=" + name + Spelling.suggestion(name, TopicConfig.NAMES));
+            }
+        }
+        try {
+            TopicConfig.DEFAULT.with(settings);
+        } catch (IllegalArgumentException invalid) {
+            add("invalid topic default: " + invalid.getMessage());
+        }
+    }
+
     private void checkRack(String rack) {
         if (rack.length() > RACK_LENGTH_MAX) {
             problems.add("rack must have at most " + RACK_LENGTH_MAX + " characters: length=" + rack.length());
@@ -102,9 +119,14 @@ final class ConfigProblems {
         }
     }
 
+    List<String> list() {
+        return List.copyOf(problems);
+    }
+
     void throwIfAny() {
         if (!problems.isEmpty()) {
-            throw new IllegalArgumentException("invalid broker configuration: " + String.join("; ", problems));
+            throw new IllegalArgumentException(
+                    "invalid broker configuration: " + LogText.escape(String.join("; ", problems)));
         }
     }
 }

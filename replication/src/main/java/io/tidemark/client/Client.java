@@ -62,7 +62,7 @@ public interface Client extends AutoCloseable {
      * @throws IllegalArgumentException if the target is missing or a value is invalid
      */
     static Client connect(Properties properties) {
-        return connect(new ClientProperties(properties).require("bootstrap.servers"), ClientConfig.from(properties));
+        return connect(new ClientProperties(properties).target(), ClientConfig.from(properties));
     }
 
     /**

@@ -43,10 +43,10 @@ public record ClientConfig(
     }
 
     /**
-     * Reads a configuration from Kafka's keys, such as {@code request.timeout.ms}. Other keys are ignored, so that one
-     * file can configure a client, a producer and a consumer.
+     * Reads a configuration from Kafka's keys, such as {@code request.timeout.ms}. One file can configure a client, a
+     * producer and a consumer; keys that none of them reads are ignored with a warning.
      *
-     * @throws IllegalArgumentException listing every invalid value
+     * @throws IllegalArgumentException listing every invalid value, misspelled key and unsupported security key
      */
     public static ClientConfig from(Properties properties) {
         final ClientProperties source = new ClientProperties(properties);
@@ -63,11 +63,13 @@ public record ClientConfig(
             source.problems().add("coordination security: " + e.getMessage());
         }
         try {
-            builder.security(SecurityConfig.from(properties));
+            builder.security(SecurityConfig.from(source.normalized()));
         } catch (IllegalArgumentException e) {
             source.problems().add(String.valueOf(e.getMessage()));
         }
-        return builder.build(source.problems());
+        final ClientConfig config = builder.build(source.problems());
+        source.warnOfUnread();
+        return config;
     }
 
     /** Builds the configuration. Not thread-safe. */

@@ -1,45 +1,86 @@
 package io.tidemark.client;
 
+import io.tidemark.text.ConfigKeys;
+import io.tidemark.text.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Reads typed values from properties and collects the problems. As in Kafka, values need not be strings. */
 final class ClientProperties {
-    private final Map<String, Object> values = new HashMap<>();
-    private final List<String> problems = new ArrayList<>();
+    private final Properties properties;
+    private final Map<String, String> values;
+    private final List<String> problems;
 
     ClientProperties(Properties properties) {
-        properties.stringPropertyNames().forEach(key -> values.put(key, properties.getProperty(key)));
-        properties.forEach((key, value) -> values.put(key.toString(), value));
+        this.properties = properties;
+        this.values = ConfigKeys.read(properties);
+        this.problems = ClientKeys.problems(values);
     }
 
-    String require(String key) {
-        final Object value = values.get(key);
-        if (value == null) {
-            throw new IllegalArgumentException("a required key is missing: key=" + key);
+    /** Returns the bootstrap brokers or, as for a consumer of Kafka 0.8, the ZooKeeper ensemble. */
+    String target() {
+        final List<String> targets = new ArrayList<>();
+        text("bootstrap.servers", targets::add);
+        if (targets.isEmpty()) {
+            text("zookeeper.connect", text -> targets.add(ConfigKeys.zooKeeperUri(text)));
         }
-        return value instanceof Collection<?> list
-                ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
-                : value.toString().strip();
+        if (targets.isEmpty()) {
+            problems.add("a required key is missing: key=bootstrap.servers");
+        }
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException("ClientConfig: " + String.join("; ", problems));
+        }
+        return targets.get(0);
+    }
+
+    /** Returns the entries as stripped text. */
+    Properties normalized() {
+        final Properties normalized = new Properties();
+        normalized.putAll(values);
+        return normalized;
+    }
+
+    void warnOfUnread() {
+        ClientKeys.warnOfUnread(values);
+    }
+
+    /** Reads a key under all of its names. The parser returns null for an invalid value. */
+    private <T> void read(String key, Function<String, @Nullable T> parser, String allowed, Consumer<T> setter) {
+        final Map<String, T> given = new TreeMap<>();
+        for (String name : ClientKeys.namesOf(key)) {
+            final String text = values.get(name);
+            if (text == null) {
+                continue;
+            }
+            final T value = parser.apply(text);
+            if (value == null) {
+                reject(name, allowed);
+                continue;
+            }
+            given.put(name, value);
+            try {
+                setter.accept(value);
+            } catch (NumberFormatException e) {
+                reject(name, allowed);
+            }
+        }
+        if (Set.copyOf(given.values()).size() > 1) {
+            problems.add(String.join(" conflicts with ", given.keySet()) + "; remove one");
+        }
     }
 
     void text(String key, Consumer<String> setter) {
-        if (values.containsKey(key)) {
-            try {
-                setter.accept(require(key));
-            } catch (NumberFormatException e) {
-                reject(key, "an integer in the range of the setting");
-            }
-        }
+        read(key, text -> text, "an integer in the range of the setting", setter);
     }
 
     void millis(String key, Consumer<Duration> setter) {
@@ -47,14 +88,8 @@ final class ClientProperties {
     }
 
     <T> void choice(String key, Map<String, T> choices, Consumer<T> setter) {
-        text(key, text -> {
-            final T chosen = choices.get(text.toLowerCase(Locale.ROOT));
-            if (chosen == null) {
-                reject(key, String.join(", ", new TreeSet<>(choices.keySet())));
-            } else {
-                setter.accept(chosen);
-            }
-        });
+        final String allowed = String.join(", ", new TreeSet<>(choices.keySet()));
+        read(key, text -> choices.get(text.toLowerCase(Locale.ROOT)), allowed, setter);
     }
 
     /** Instantiates a class, given as such or by name. */
@@ -62,7 +97,7 @@ final class ClientProperties {
         text(key, name -> {
             final ClassLoader loader = Thread.currentThread().getContextClassLoader();
             try {
-                final Class<?> found = values.get(key) instanceof Class<?> given
+                final Class<?> found = properties.get(key) instanceof Class<?> given
                         ? given
                         : Class.forName(name, false, loader == null ? type.getClassLoader() : loader);
                 setter.accept(found.asSubclass(type).getConstructor().newInstance());
@@ -76,7 +111,7 @@ final class ClientProperties {
     }
 
     private void reject(String key, String allowed) {
-        problems.add(key + "=" + values.get(key) + ", allowed: " + allowed);
+        problems.add(key + "=" + LogText.escape(values.get(key)) + ", allowed: " + allowed);
     }
 
     List<String> problems() {

@@ -89,13 +89,14 @@ public record ConsumerConfig(
      * Reads a configuration from Kafka's keys, such as {@code group.id}. Other keys are ignored, so that one file can
      * configure a client, a producer and a consumer.
      *
-     * @throws IllegalArgumentException listing every invalid value
+     * @throws IllegalArgumentException listing every invalid value, misspelled key and unsupported security key
      */
     public static ConsumerConfig from(Properties properties) {
         ClientProperties source = new ClientProperties(properties);
         Builder builder = builder();
         Map<String, Boolean> flags = Map.of("true", true, "false", false);
-        Map<String, OffsetReset> policies = new HashMap<>();
+        Map<String, OffsetReset> policies =
+                new HashMap<>(Map.of("smallest", OffsetReset.EARLIEST, "largest", OffsetReset.LATEST));
         for (OffsetReset policy : OffsetReset.values()) {
             policies.put(policy.name().toLowerCase(Locale.ROOT), policy);
         }

@@ -8,8 +8,8 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
- * An immutable specification of a topic to create; see {@link #builder}. The defaults are 3 partitions, 3 replicas (1
- * if only one broker is running), and the brokers' {@code min.isr}.
+ * An immutable specification of a topic to create; see {@link #builder}. The defaults are the controller's {@code
+ * num.partitions} (3), {@code default.replication.factor} (3, or 1 if only one broker is running) and {@code min.isr}.
  */
 public final class NewTopic {
     /** The strategy that the controller uses to assign replicas to brokers. */

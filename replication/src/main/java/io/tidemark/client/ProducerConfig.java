@@ -82,7 +82,7 @@ public record ProducerConfig(
      * Reads a configuration from Kafka's keys, such as {@code linger.ms}. Other keys are ignored, so that one
      * file can configure a client, a producer and a consumer.
      *
-     * @throws IllegalArgumentException listing every invalid value
+     * @throws IllegalArgumentException listing every invalid value, misspelled key and unsupported security key
      */
     public static ProducerConfig from(Properties properties) {
         final ClientProperties source = new ClientProperties(properties);
@@ -108,13 +108,15 @@ public record ProducerConfig(
         source.millis("max.block.ms", builder::blockTimeout);
         source.text("batch.size", text -> builder.batchBytes(Integer.parseInt(text)));
         source.text("buffer.memory", text -> builder.bufferBytes(Long.parseLong(text)));
-        source.text("message.send.max.retries", text -> builder.retries(Integer.parseInt(text)));
         source.text("retries", text -> builder.retries(Integer.parseInt(text)));
         source.choice("enable.idempotence", Map.of("true", true, "false", false), builder::idempotent);
         final Map<String, Compression> codecs = new HashMap<>();
         for (Compression codec : Compression.values()) {
             codecs.put(codec.name().toLowerCase(Locale.ROOT), codec);
         }
+        // Kafka 0.8 also numbered its codecs.
+        codecs.putAll(
+                Map.of("0", Compression.NONE, "1", Compression.GZIP, "2", Compression.SNAPPY, "3", Compression.LZ4));
         source.choice("compression.type", codecs, builder::compression);
         source.instance("partitioner.class", Partitioner.class, builder::partitioner);
         return builder.build(source.problems());

@@ -6,10 +6,12 @@ import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
+import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicConfig;
+import io.tidemark.controller.TopicDefaults;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.Durability;
 import io.tidemark.wire.AdminCommand;
@@ -33,18 +35,17 @@ final class AdminCommands {
     /**
      * Parses a command.
      *
-     * @param minIsrDefault used if a new topic does not set min ISR
      * @throws IllegalArgumentException if the operation or a setting is unknown or invalid
      */
-    static ControllerRequest toRequest(AdminCommand command, int minIsrDefault) {
+    static ControllerRequest toRequest(AdminCommand command, TopicDefaults defaults) {
         AdminOperation operation = AdminOperation.of(command.operation())
                 .orElseThrow(() -> new IllegalArgumentException("unknown operation: operation=" + command.operation()
                         + "; the client is newer than the broker, update the brokers"));
         return switch (operation) {
-            case CREATE_TOPIC -> createTopic(command, minIsrDefault);
+            case CREATE_TOPIC -> createTopic(resolve(command, defaults), defaults);
             case ADD_PARTITIONS -> addPartitions(command);
             case DELETE_TOPIC -> deleteTopic(command);
-            case ALTER_TOPIC -> new AlterTopic(command.topic(), command.settings());
+            case ALTER_TOPIC -> new AlterTopic(command.topic(), defaults.resolve(command.settings()));
             case REASSIGN -> partitions(command, PartitionChanges.Kind.REASSIGN);
             case CANCEL_REASSIGNMENT -> partitions(command, PartitionChanges.Kind.CANCEL_REASSIGNMENT);
             case ELECT_PREFERRED -> partitions(command, PartitionChanges.Kind.ELECT_PREFERRED);
@@ -54,7 +55,16 @@ final class AdminCommands {
         };
     }
 
-    private static ControllerRequest createTopic(AdminCommand command, int minIsrDefault) {
+    private static AdminCommand resolve(AdminCommand command, TopicDefaults defaults) {
+        return new AdminCommand(
+                command.operation(),
+                command.timeoutMs(),
+                command.topic(),
+                defaults.resolve(command.settings()),
+                command.targets());
+    }
+
+    private static ControllerRequest createTopic(AdminCommand command, TopicDefaults defaults) {
         Stream<String> layout = Stream.of(
                 AdminSettings.PARTITIONS,
                 AdminSettings.REPLICATION_FACTOR,
@@ -62,16 +72,20 @@ final class AdminCommands {
                 AdminSettings.DURABILITY,
                 AdminSettings.PLACEMENT);
         checkKeys(command, Stream.concat(layout, TopicConfig.NAMES.stream()).toArray(String[]::new));
-        int minIsr = number(command, AdminSettings.MIN_ISR);
+        // An assignment implies both counts.
+        boolean isAssigned = !command.targets().isEmpty();
         return new CreateTopic(
                 command.topic(),
-                number(command, AdminSettings.PARTITIONS),
-                number(command, AdminSettings.REPLICATION_FACTOR),
-                minIsr == 0 || minIsr == CreateTopic.DEFAULT ? minIsrDefault : minIsr,
+                numberOr(command, AdminSettings.PARTITIONS, isAssigned ? CreateTopic.DEFAULT : defaults.partitions()),
+                numberOr(
+                        command,
+                        AdminSettings.REPLICATION_FACTOR,
+                        isAssigned ? CreateTopic.DEFAULT : defaults.replicationFactor()),
+                numberOr(command, AdminSettings.MIN_ISR, defaults.minIsr()),
                 durability(command),
                 placement(command),
                 assignment(command, 0),
-                TopicConfig.DEFAULT.with(command.settings()));
+                defaults.config().with(command.settings()));
     }
 
     private static ControllerRequest addPartitions(AdminCommand command) {
@@ -144,10 +158,16 @@ final class AdminCommands {
     static void checkKeys(AdminCommand command, String... known) {
         for (String key : new TreeSet<>(command.settings().keySet())) {
             if (!List.of(known).contains(key)) {
+                String hint = KafkaTopicSettings.suggestion(key, List.of(known));
                 throw new IllegalArgumentException("unknown setting: topic=" + command.topic() + ", setting=" + key
-                        + "; known are " + new TreeSet<>(List.of(known)));
+                        + (hint.isEmpty() ? "; known are " + new TreeSet<>(List.of(known)) : hint));
             }
         }
+    }
+
+    private static int numberOr(AdminCommand command, String key, int byDefault) {
+        int number = number(command, key);
+        return number == 0 || number == CreateTopic.DEFAULT ? byDefault : number;
     }
 
     private static int number(AdminCommand command, String key) {

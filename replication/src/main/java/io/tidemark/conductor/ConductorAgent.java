@@ -235,7 +235,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
                         new ControllerEviction(coordination, calls, callbacks),
                         callbacks),
                 new ClusterThrottle(context, queue, log),
-                new ControlRequests(brokerId, self.minIsrDefault(), callbacks),
+                new ControlRequests(brokerId, self.topicDefaults(), callbacks),
                 new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, callbacks),
                 BrokersWatch.open(coordination, brokerId, queue, callbacks));
     }

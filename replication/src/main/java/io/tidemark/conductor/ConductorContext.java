@@ -2,6 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.transport.TransportFactory;
@@ -53,7 +54,7 @@ public record ConductorContext(
             Path dataDirectory,
             Duration sessionTtl,
             Duration leaveTimeout,
-            int minIsrDefault,
+            TopicDefaults topicDefaults,
             boolean isDeletionAllowed,
             boolean outlivesSessions) {
         BrokerProfile profile(int port, int lanes) {

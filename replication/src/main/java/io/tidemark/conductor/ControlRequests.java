@@ -6,6 +6,7 @@ import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateGroupsTopic;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicCreation;
+import io.tidemark.controller.TopicDefaults;
 import io.tidemark.controller.TopicState;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
@@ -93,15 +94,15 @@ final class ControlRequests {
     }
 
     private final int brokerId;
-    private final int minIsrDefault;
+    private final TopicDefaults topicDefaults;
     private final Host host;
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
 
-    ControlRequests(int brokerId, int minIsrDefault, Host host) {
+    ControlRequests(int brokerId, TopicDefaults topicDefaults, Host host) {
         this.brokerId = brokerId;
-        this.minIsrDefault = minIsrDefault;
+        this.topicDefaults = topicDefaults;
         this.host = host;
     }
 
@@ -137,7 +138,7 @@ final class ControlRequests {
         }
         ControllerRequest change;
         try {
-            change = AdminCommands.toRequest(command, minIsrDefault);
+            change = AdminCommands.toRequest(command, topicDefaults);
         } catch (IllegalArgumentException rejected) {
             reply(
                     connectionId,
@@ -170,7 +171,7 @@ final class ControlRequests {
                     GroupReply.of(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet: " + outcome));
             host.reply(connectionId, writer.copy());
         };
-        if (!host.admin(new CreateGroupsTopic(minIsrDefault), 0, done)) {
+        if (!host.admin(new CreateGroupsTopic(topicDefaults.minIsr()), 0, done)) {
             done.accept(null);
         }
     }

@@ -23,8 +23,9 @@ final class TopicAlteration {
     static TopicState altered(TopicState before, Map<String, String> changes) {
         for (String name : new TreeSet<>(changes.keySet())) {
             if (!KNOWN.contains(name)) {
-                throw new IllegalArgumentException(
-                        "unknown setting: topic=" + before.name() + ", setting=" + name + "; expected one of " + KNOWN);
+                String hint = KafkaTopicSettings.suggestion(name, KNOWN);
+                throw new IllegalArgumentException("unknown setting: topic=" + before.name() + ", setting=" + name
+                        + (hint.isEmpty() ? "; expected one of " + KNOWN : hint));
             }
         }
         int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR));

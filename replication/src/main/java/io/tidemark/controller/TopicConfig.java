@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
@@ -145,15 +146,15 @@ public record TopicConfig(Map<String, String> overrides) {
     }
 
     private static String flag(String name, String text) {
-        return switch (text) {
-            case "true" -> text;
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "true" -> "true";
             case "false" -> "";
             default -> throw new IllegalArgumentException("a setting must be true or false: " + name + "=" + text);
         };
     }
 
     private static String policy(String text) {
-        List<String> parts = Arrays.stream(text.split(",", -1))
+        List<String> parts = Arrays.stream(text.toLowerCase(Locale.ROOT).split(",", -1))
                 .map(String::strip)
                 .distinct()
                 .sorted()

@@ -2,6 +2,7 @@ package io.tidemark.metadata;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import io.tidemark.controller.PartitionChanges;
+import io.tidemark.text.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -37,7 +38,8 @@ public record AdminInboxJson(PartitionChanges changes, boolean isForAll, List<St
     /** Parses a preferred leader election request; otherwise like {@link #reassignments}. */
     public static AdminInboxJson elections(String key, byte[] value) {
         JsonFields fields = JsonFields.parse(FACTORY, key, value);
-        if (!fields.has("partitions")) {
+        // A misspelled list must not select all partitions.
+        if (Spelling.nearest("partitions", fields.names(), 2).isEmpty()) {
             return new AdminInboxJson(
                     new PartitionChanges(PartitionChanges.Kind.ELECT_PREFERRED, List.of()), true, List.of());
         }
@@ -61,7 +63,8 @@ public record AdminInboxJson(PartitionChanges changes, boolean isForAll, List<St
                     targets.add(one);
                 }
             } catch (MetadataFormatException broken) {
-                problems.add(String.valueOf(broken.getMessage()));
+                int entry = targets.size() + problems.size() + 1;
+                problems.add("entry " + entry + " of " + fields.key() + ": " + broken.problem());
             }
         }
         return new AdminInboxJson(new PartitionChanges(kind, targets), false, problems);

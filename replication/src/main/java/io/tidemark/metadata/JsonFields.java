@@ -2,6 +2,7 @@ package io.tidemark.metadata;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.tidemark.partition.Replica;
 import java.io.IOException;
@@ -13,6 +14,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +92,10 @@ final class JsonFields {
 
     boolean has(String name) {
         return values.get(name) != null;
+    }
+
+    Set<String> names() {
+        return new TreeSet<>(values.keySet());
     }
 
     String key() {
@@ -215,7 +222,7 @@ final class JsonFields {
     private Object required(String name) {
         Object value = values.get(name);
         if (value == null) {
-            throw bad(key, "field is missing: field=" + path + name, null);
+            throw bad(key, "field is missing: field=" + path + name + ", found=" + shorten(names().toString()), null);
         }
         return value;
     }
@@ -228,7 +235,7 @@ final class JsonFields {
     private static MetadataFormatException bad(String key, String what, @Nullable Exception cause) {
         String message = "bad stored value: key=" + key + ": " + what
                 + "; the value was not written by a broker of this version, restore or correct it";
-        return cause == null ? new MetadataFormatException(message) : new MetadataFormatException(message, cause);
+        return new MetadataFormatException(message, what, cause);
     }
 
     private static String shown(byte[] value) {
@@ -236,6 +243,9 @@ final class JsonFields {
     }
 
     private static String firstLine(IOException e) {
-        return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+        String line = e instanceof JsonProcessingException json && json.getLocation() != null
+                ? ", line=" + json.getLocation().getLineNr()
+                : "";
+        return String.valueOf(e.getMessage()).lines().findFirst().orElse("") + line;
     }
 }

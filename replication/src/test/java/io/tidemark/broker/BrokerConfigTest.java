@@ -206,7 +206,7 @@ class BrokerConfigTest {
                 String.valueOf(assertThrows(IllegalArgumentException.class, () -> BrokerConfig.from(properties))
                         .getMessage());
 
-        assertTrue(message.contains("unknown key: key=broker.ids, known=[advertised.host, advertised.port,"), message);
+        assertTrue(message.contains("unknown key: key=broker.ids (did you mean 'broker.id'?)"), message);
         assertTrue(message.contains("port must be a whole number: port=http"), message);
     }
 

@@ -13,6 +13,7 @@ import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicConfig;
+import io.tidemark.controller.TopicDefaults;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
@@ -56,7 +57,8 @@ class ControlRequestsTest implements ControlRequests.Host {
 
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
-    private final ControlRequests requests = new ControlRequests(1, MIN_ISR_DEFAULT, this);
+    private final ControlRequests requests = new ControlRequests(
+            1, new TopicDefaults(3, CreateTopic.DEFAULT, MIN_ISR_DEFAULT, TopicConfig.DEFAULT, Map.of()), this);
     private final List<byte[]> replies = new ArrayList<>();
     private final List<ControllerRequest> submitted = new ArrayList<>();
     private final List<VersionedRecord> received = new ArrayList<>();

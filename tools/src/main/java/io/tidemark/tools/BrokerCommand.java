@@ -4,21 +4,23 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerListener;
 import io.tidemark.broker.BrokerState;
+import io.tidemark.text.ConfigKeys;
+import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
-import java.io.IOException;
-import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,6 +72,12 @@ class BrokerCommand implements Callable<Integer> {
             description = "The address that clients and other brokers connect to (default: --host).")
     private @Nullable String advertisedHost;
 
+    @Option(
+            names = "--advertised-port",
+            paramLabel = "PORT",
+            description = "The port that clients and other brokers connect to (default: the bound port).")
+    private @Nullable Integer advertisedPort;
+
     @Option(names = "--port", paramLabel = "PORT", description = "The TCP port (default: the system chooses one).")
     private @Nullable Integer port;
 
@@ -105,7 +113,7 @@ class BrokerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        BrokerConfig checked = BrokerConfig.from(properties());
+        BrokerConfig checked = brokerConfig();
         try (Shutdown shutdown = Shutdown.graceful(GRACE)) {
             serve(checked, shutdown);
             terminal.out().println("closed broker=" + checked.brokerId());
@@ -148,19 +156,20 @@ class BrokerCommand implements Callable<Integer> {
         shutdown.awaitRequest();
     }
 
-    private Properties properties() {
+    private BrokerConfig brokerConfig() {
+        Properties file = TextFiles.properties(config, "--config");
+        Properties overrides = overrides();
+        Set<String> given = new TreeSet<>(ConfigKeys.read(file).keySet());
+        given.addAll(ConfigKeys.read(overrides).keySet());
+        requireSet(given, "--id", "broker.id", "node.id");
+        requireSet(given, "--data", "data.directory", "log.dirs", "log.dir");
+        // For a KRaft file, BrokerConfig explains what is missing.
+        requireSet(given, "--coordination", "coordination", "zookeeper.connect", "process.roles");
+        return BrokerConfig.from(file, overrides);
+    }
+
+    private Properties overrides() {
         Properties properties = new Properties();
-        if (config != null) {
-            byte[] text = LocalFiles.read(config, "configuration", "correct --config");
-            try {
-                properties.load(new StringReader(new String(text, StandardCharsets.UTF_8)));
-            } catch (IOException | IllegalArgumentException e) {
-                throw new CommandFailure(
-                        "the configuration is not a valid properties file: file=" + config + ", cause=" + e.getMessage()
-                                + "; write one key=value per line",
-                        e);
-            }
-        }
         settings.forEach(properties::setProperty);
         set(properties, "broker.id", id);
         set(properties, "data.directory", data);
@@ -168,12 +177,10 @@ class BrokerCommand implements Callable<Integer> {
         security.settings().forEach((name, value) -> properties.setProperty("coordination." + name, value));
         set(properties, "host", host);
         set(properties, "advertised.host", advertisedHost);
+        set(properties, "advertised.port", advertisedPort);
         set(properties, "port", port);
         set(properties, "rack", rack);
         set(properties, "on.coordination.loss", onCoordinationLoss);
-        requireSet(properties, "broker.id", "--id");
-        requireSet(properties, "data.directory", "--data");
-        requireSet(properties, "coordination", "--coordination");
         return properties;
     }
 
@@ -183,11 +190,12 @@ class BrokerCommand implements Callable<Integer> {
         }
     }
 
-    private void requireSet(Properties properties, String key, String option) {
-        if (properties.getProperty(key) == null && spec != null) {
+    private void requireSet(Set<String> given, String option, String... keys) {
+        // BrokerConfig reports a misspelled key by name.
+        if (Stream.of(keys).allMatch(key -> Spelling.nearest(key, given, 2).isEmpty()) && spec != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "missing setting: specify " + option + ", or set " + key + " in the --config file");
+                    "missing setting: specify " + option + ", or set " + keys[0] + " in the --config file");
         }
     }
 }

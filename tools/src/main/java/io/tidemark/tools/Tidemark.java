@@ -1,9 +1,11 @@
 package io.tidemark.tools;
 
+import io.tidemark.client.Acks;
 import io.tidemark.tools.admin.ClusterCommand;
 import io.tidemark.tools.admin.TopicCommand;
 import io.tidemark.tools.check.CoordinationCommand;
 import io.tidemark.tools.cli.Errors;
+import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.VersionText;
 import io.tidemark.tools.console.ConsumeCommand;
 import io.tidemark.tools.console.ProduceCommand;
@@ -86,13 +88,20 @@ public final class Tidemark implements Runnable {
                 .addSubcommand(new SimulateCommand(terminal))
                 .addSubcommand(new ZooKeeperCommand(terminal));
         line.setCaseInsensitiveEnumValuesAllowed(true);
+        line.registerConverter(Acks.class, KafkaOptions::acks);
         line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));
         Errors errors = new Errors(terminal, () -> root.debug || System.getenv("TIDEMARK_DEBUG") != null);
         line.setParameterExceptionHandler(errors);
         line.setExecutionExceptionHandler(errors);
-        int exitCode = line.execute(args);
-        terminal.out().flush();
+        int exitCode = line.execute(KafkaOptions.translate(line, args));
+        // checkError flushes first.
+        if (terminal.out().checkError() && exitCode == 0) {
+            terminal.err()
+                    .println("tidemark: cannot write to standard output, so the output is incomplete;"
+                            + " the pipe was closed or the disk is full");
+            return CommandLine.ExitCode.SOFTWARE;
+        }
         return exitCode;
     }
 

@@ -6,7 +6,6 @@ import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -160,7 +159,7 @@ public final class TlsMaterial {
 
     private static PemFile pem(byte[] text) {
         // Non-ASCII bytes can occur only between the blocks.
-        return new PemFile(new String(text, StandardCharsets.ISO_8859_1));
+        return new PemFile(TypedText.decode(text));
     }
 
     private static char @Nullable [] password(TlsStore store) {

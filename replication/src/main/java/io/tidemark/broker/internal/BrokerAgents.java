@@ -9,6 +9,9 @@ import io.tidemark.conductor.ConductorContext;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.conductor.MaintenanceAgent;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.KafkaTopicSettings;
+import io.tidemark.controller.TopicConfig;
+import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
@@ -17,6 +20,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TimestampType;
 import io.tidemark.partition.LagLimit;
 import io.tidemark.pipeline.ConnectionHandoff;
 import io.tidemark.pipeline.LaneAgent;
@@ -85,7 +89,7 @@ public final class BrokerAgents {
                         config.sessionTtl(),
                         // The other half is reserved for closing the session.
                         config.closeTimeout().dividedBy(2),
-                        config.minIsr(),
+                        topicDefaults(config),
                         config.deleteTopicEnable(),
                         isContinuing),
                 this.coordination,
@@ -241,5 +245,21 @@ public final class BrokerAgents {
                 config.leaderImbalancePercent(),
                 config.leaderRebalanceInterval().toNanos(),
                 config.leaderElectionWaitTime().toNanos());
+    }
+
+    private static TopicDefaults topicDefaults(BrokerConfig config) {
+        boolean isFlushing = !config.flushInterval().equals(LogConfig.FOREVER);
+        return new TopicDefaults(
+                config.defaultPartitions(),
+                config.defaultReplicationFactor(),
+                config.minIsr(),
+                new TopicConfig(config.topicDefaults()),
+                Map.of(
+                        KafkaTopicSettings.MAX_MESSAGE_BYTES,
+                        Integer.toString(config.batchBytesMax()),
+                        KafkaTopicSettings.TIMESTAMP_TYPE,
+                        config.timestamps().type() == TimestampType.APPEND_TIME ? "LogAppendTime" : "CreateTime",
+                        KafkaTopicSettings.FLUSH_MS,
+                        isFlushing ? Long.toString(config.flushInterval().toMillis()) : KafkaTopicSettings.UNLIMITED));
     }
 }

@@ -1,6 +1,8 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.NewTopic;
+import io.tidemark.controller.KafkaTopicSettings;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -11,9 +13,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Converts {@code Admin} arguments to wire commands. */
 final class AdminRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(AdminRequests.class);
+
     static final int ALL_PARTITIONS = -1;
 
     /** Far above any valid name or value. Replies quote them, and must fit into a frame. */
@@ -47,8 +53,16 @@ final class AdminRequests {
         topic.replicationFactor()
                 .ifPresent(count -> settings.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(count)));
         topic.minIsr().ifPresent(count -> settings.put(AdminSettings.MIN_ISR, Integer.toString(count)));
-        settings.put(AdminSettings.DURABILITY, topic.durability().name());
-        settings.put(AdminSettings.PLACEMENT, topic.placement().name());
+        // The builder's defaults must not replace what the settings ask for.
+        final boolean hasDurability = settings.containsKey(AdminSettings.DURABILITY)
+                || settings.containsKey(KafkaTopicSettings.FLUSH_MESSAGES);
+        if (!hasDurability || topic.durability() != NewTopic.Durability.REPLICATED) {
+            settings.put(AdminSettings.DURABILITY, topic.durability().name());
+        }
+        if (!settings.containsKey(AdminSettings.PLACEMENT) || topic.placement() != NewTopic.Placement.SPREAD) {
+            settings.put(AdminSettings.PLACEMENT, topic.placement().name());
+        }
+        warnOfIgnored(settings);
         return new AdminCommand(
                 AdminOperation.CREATE_TOPIC.code(), timeoutMs, topic.name(), settings, targets(topic.assignment(), 0));
     }
@@ -75,7 +89,15 @@ final class AdminRequests {
     }
 
     static AdminCommand alterTopic(String topic, Map<String, String> changes, int timeoutMs) {
+        warnOfIgnored(changes);
         return new AdminCommand(AdminOperation.ALTER_TOPIC.code(), timeoutMs, topic, changes, List.of());
+    }
+
+    private static void warnOfIgnored(Map<String, String> settings) {
+        final List<String> ignored = KafkaTopicSettings.ignored(settings.keySet());
+        if (!ignored.isEmpty()) {
+            LOG.warn("ignoring Kafka topic settings that have no meaning here: keys={}", LogText.escape(ignored));
+        }
     }
 
     private static List<AdminCommand.Target> targets(List<List<Integer>> assignment, int firstPartition) {

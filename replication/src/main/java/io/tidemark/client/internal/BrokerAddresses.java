@@ -11,6 +11,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.security.SecurityProtocol;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,9 +31,26 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
      * @throws BrokersUnreachableException if the service is unreachable or no broker is registered
      */
     static BrokerAddresses of(String target, ClientConfig config) {
-        return target.contains("://") || target.startsWith("local:")
-                ? registered(target, config)
-                : new BrokerAddresses(HostPort.parse(target), "");
+        final String plain = withoutProtocols(target, config.security().protocol());
+        return plain.contains("://") || plain.startsWith("local:")
+                ? registered(plain, config)
+                : new BrokerAddresses(HostPort.parse(plain), "");
+    }
+
+    /** Accepts addresses copied from Kafka's listeners, unless they ask for more security than is configured. */
+    private static String withoutProtocols(String target, SecurityProtocol configured) {
+        String plain = target;
+        for (SecurityProtocol named : SecurityProtocol.values()) {
+            final String rest = plain.replaceAll("(?i)(^|,)\\s*" + named + "://", "$1");
+            final boolean isWeaker =
+                    (named.usesTls() && !configured.usesTls()) || (named.usesSasl() && !configured.usesSasl());
+            if (isWeaker && !rest.equals(plain)) {
+                throw new IllegalArgumentException("a broker address asks for " + named + ", but the client uses "
+                        + configured + "; set security.protocol=" + named);
+            }
+            plain = rest;
+        }
+        return plain;
     }
 
     private static BrokerAddresses registered(String uri, ClientConfig config) {

@@ -5,6 +5,7 @@ import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -147,9 +148,10 @@ final class TlsFiles {
 
     private static String read(String key, Optional<Path> file) {
         try {
-            return file.isEmpty()
-                    ? ""
-                    : new String(SystemSeam.readFile(file.get(), FILE_BYTES_MAX), StandardCharsets.ISO_8859_1);
+            byte[] bytes = file.isEmpty() ? new byte[0] : SystemSeam.readFile(file.get(), FILE_BYTES_MAX);
+            // An editor may have saved a PEM file as UTF-16.
+            String text = TypedText.decode(bytes);
+            return text.contains("-----BEGIN") ? text : new String(bytes, StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             throw new IllegalArgumentException(
                     key + " cannot be read: file=" + file.get().toAbsolutePath() + ", cause="

@@ -3,7 +3,6 @@ package io.tidemark.tools.admin;
 import io.tidemark.client.Admin;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
-import io.tidemark.client.ClientConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.system.Terminal;
@@ -40,7 +39,7 @@ final class ClusterDescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (Client client = cluster.connect(ClientConfig.builder().requestTimeout(REPLY_TIMEOUT))) {
+        try (Client client = cluster.connect(REPLY_TIMEOUT)) {
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
             ClusterHealth health = ClusterHealth.of(report, counters(admin, report));

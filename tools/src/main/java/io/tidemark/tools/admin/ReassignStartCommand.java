@@ -5,7 +5,10 @@ import io.tidemark.client.Client;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.metadata.AdminInboxJson;
+import io.tidemark.metadata.MetadataFormatException;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClusterOptions;
+import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
@@ -98,9 +101,16 @@ final class ReassignStartCommand implements Callable<Integer> {
             throw new ParameterException(
                     given.commandLine(), "specify --plan FILE, or TOPIC with --partition and --replicas");
         }
-        AdminInboxJson content = AdminInboxJson.reassignments(file.toString(), Directories.bytes(file));
-        if (!content.problems().isEmpty()) {
-            throw new IllegalArgumentException("the plan cannot be used: " + String.join("; ", content.problems()));
+        AdminInboxJson content;
+        try {
+            content = AdminInboxJson.reassignments(file.toString(), Directories.bytes(file));
+        } catch (MetadataFormatException e) {
+            throw new CommandFailure("the plan cannot be used: file=" + file + ": " + LogText.escape(e.problem()), e);
+        }
+        List<String> problems = content.problems();
+        if (!problems.isEmpty()) {
+            throw new CommandFailure("the plan cannot be used: " + LogText.escape(problems.get(0))
+                    + (problems.size() > 1 ? "; invalidEntries=" + problems.size() : ""));
         }
         return content.changes().targets().stream()
                 .map(target -> new PartitionMove(target.topic(), target.partition(), target.brokers()))

@@ -34,14 +34,14 @@ final class TopicCreateCommand implements Callable<Integer> {
     @Option(
             names = "--partitions",
             paramLabel = "N",
-            description = "Number of partitions (default: 3, or taken from --assignment).")
+            description = "Number of partitions (default: from --assignment, or the broker's num.partitions, 3).")
     private @Nullable Integer partitions;
 
     @Option(
             names = "--replication-factor",
             paramLabel = "N",
-            description = "Replicas per partition (default: 3, or 1 if the cluster has one broker, or taken from "
-                    + "--assignment).")
+            description = "Replicas per partition (default: from --assignment, or the broker's "
+                    + "default.replication.factor: 3, or 1 if the cluster has one broker).")
     private @Nullable Integer replicationFactor;
 
     @Option(

@@ -1,9 +1,9 @@
 package io.tidemark.tools.cli;
 
+import io.tidemark.text.Spelling;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
@@ -39,27 +39,9 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
             return "";
         }
         String word = unmatched.getUnmatched().get(0);
-        return unmatched.getSuggestions().stream()
-                .filter(known -> distance(word, known) <= 2)
-                .findFirst()
+        return Spelling.nearest(word, unmatched.getSuggestions(), 2)
                 .map(known -> " (did you mean '" + known + "'?)")
                 .orElse("");
-    }
-
-    /** Returns the Levenshtein distance. */
-    private static int distance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        Arrays.setAll(row, i -> i);
-        for (int i = 1; i <= from.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= to.length(); j++) {
-                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[to.length()];
     }
 
     @Override

@@ -5,15 +5,17 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.client.RecordHeader;
 import io.tidemark.tools.cli.ClusterOptions;
+import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Terminal;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -62,8 +64,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Option(
             names = "--from",
             paramLabel = "beginning|end|OFFSET",
-            defaultValue = BEGINNING,
-            description = "The start position; an offset needs --partition (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The start position; an offset needs --partition (default: beginning, as with --from-beginning).")
+    private @Nullable String fromOption;
+
     private String from = BEGINNING;
 
     @Option(names = "--max", paramLabel = "N", description = "Stop after this many records.")
@@ -97,8 +101,15 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        ConsumerConfig file = fileConfig();
+        group = file.groupId();
+        if (fromOption != null) {
+            from = KafkaOptions.position(fromOption);
+        } else if (file.autoOffsetReset() == OffsetReset.LATEST) {
+            from = END;
+        }
         checkFrom();
-        ConsumerConfig config = config();
+        ConsumerConfig config = config(file);
         try (Shutdown shutdown = Shutdown.graceful(SHUTDOWN_GRACE);
                 Client client = cluster.connect();
                 Consumer consumer = client.consumer(config);
@@ -123,19 +134,29 @@ public final class ConsumeCommand implements Callable<Integer> {
         return 0;
     }
 
-    private ConsumerConfig config() {
+    private ConsumerConfig fileConfig() {
+        Properties properties = cluster.properties();
+        // Automatic commits could include records that were never printed.
+        properties.keySet().removeAll(Set.of("enable.auto.commit", "auto.commit.enable"));
+        if (group != null) {
+            properties.setProperty("group.id", group);
+        }
+        return ConsumerConfig.from(properties);
+    }
+
+    private ConsumerConfig config(ConsumerConfig file) {
         if (group == null) {
-            return ConsumerConfig.builder().build();
+            return file;
         }
         OffsetReset reset = switch (from) {
             case BEGINNING -> OffsetReset.EARLIEST;
             case END -> OffsetReset.LATEST;
             default -> OffsetReset.DEFAULT;
         };
-        return ConsumerConfig.builder()
-                .groupId(group)
-                .autoOffsetReset(reset)
-                .maxPollRecords(RECORDS_PER_COMMIT)
+        boolean needsCommittedOffset = fromOption == null && file.autoOffsetReset() == OffsetReset.NONE;
+        return file.toBuilder()
+                .autoOffsetReset(needsCommittedOffset ? OffsetReset.NONE : reset)
+                .maxPollRecords(Math.min(file.maxPollRecords(), RECORDS_PER_COMMIT))
                 .build();
     }
 
@@ -192,19 +213,26 @@ public final class ConsumeCommand implements Callable<Integer> {
             return;
         }
         if (withOffsets) {
-            out.print(record.partition() + "\t" + record.offset() + "\t" + record.timestamp() + "\t"
-                    + text(record.key()) + "\t");
+            out.print(record.partition() + "\t" + record.offset() + "\t" + record.timestamp() + "\t");
+            write(out, record.key());
+            out.write('\t');
         }
         if (withHeaders) {
-            out.print(record.headers().stream()
-                            .map(header -> header.key() + "=" + text(header.value()))
-                            .collect(Collectors.joining(","))
-                    + "\t");
+            String separator = "";
+            for (RecordHeader header : record.headers()) {
+                out.print(separator + header.key() + "=");
+                write(out, header.value());
+                separator = ",";
+            }
+            out.write('\t');
         }
-        out.println(text(record.value()));
+        write(out, record.value());
+        out.write('\n');
     }
 
-    private static String text(byte @Nullable [] bytes) {
-        return bytes == null ? "" : new String(bytes, StandardCharsets.UTF_8);
+    private static void write(PrintStream out, byte @Nullable [] bytes) {
+        if (bytes != null) {
+            out.writeBytes(bytes);
+        }
     }
 }

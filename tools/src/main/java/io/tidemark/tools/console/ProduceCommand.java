@@ -4,19 +4,19 @@ import io.tidemark.client.Acks;
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.RecordPosition;
 import io.tidemark.client.SendCallback;
-import io.tidemark.client.TidemarkException;
 import io.tidemark.log.Compression;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Terminal;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -57,16 +57,17 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--acks",
             paramLabel = "all|leader|none",
-            defaultValue = "all",
-            description = "The acknowledgement level (default: ${DEFAULT-VALUE}).")
-    private Acks acks = Acks.ALL;
+            description = "The acknowledgement level; also -1, 1 or 0 (default: all).")
+    private @Nullable Acks acks;
 
     @Option(
             names = "--compression",
             paramLabel = "none|gzip|snappy|lz4|zstd",
-            defaultValue = "none",
-            description = "The compression codec (default: ${DEFAULT-VALUE}).")
-    private Compression compression = Compression.NONE;
+            description = "The compression codec (default: none).")
+    private @Nullable Compression compression;
+
+    @Option(names = "--keep-cr", description = "Keep the CR of a line that ends with CRLF.")
+    private boolean keepCr;
 
     @Option(
             names = "--header",
@@ -79,47 +80,92 @@ public final class ProduceCommand implements Callable<Integer> {
     }
 
     /** Counts the outcomes; called by the client's thread. */
-    private static final class Outcomes implements SendCallback {
+    private static final class Outcomes {
         private final AtomicLong acknowledged = new AtomicLong();
-        private final AtomicReference<@Nullable TidemarkException> failure = new AtomicReference<>();
+        private final AtomicReference<@Nullable CommandFailure> failure = new AtomicReference<>();
 
-        @Override
-        public void onDone(@Nullable RecordPosition position, @Nullable TidemarkException failed) {
-            if (failed == null) {
-                acknowledged.incrementAndGet();
-            } else {
-                failure.compareAndSet(null, failed);
-            }
+        SendCallback ofLine(long number) {
+            return (position, failed) -> {
+                if (failed == null) {
+                    acknowledged.incrementAndGet();
+                } else if (failure.get() == null) {
+                    failure.compareAndSet(
+                            null, new CommandFailure(failed.getMessage() + " (line=" + number + ")", failed));
+                }
+            };
         }
     }
 
     @Override
     public Integer call() throws IOException {
         RecordHeaders each = headers();
+        byte[] separator = keySeparator == null ? null : typedBytes("--key-separator", keySeparator);
+        ProducerConfig config = config();
+        ByteLines lines = new ByteLines(terminal.in(), keepCr);
         Outcomes outcomes = new Outcomes();
         long sent = 0;
         try (Client client = cluster.connect();
-                Producer producer = client.producer(ProducerConfig.builder()
-                        .acks(acks)
-                        .compression(compression)
-                        .build());
-                BufferedReader lines =
-                        new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (outcomes.failure.get() != null) {
-                    break;
+                Producer producer = client.producer(config)) {
+            try {
+                for (byte[] line = lines.next(); line != null && outcomes.failure.get() == null; line = lines.next()) {
+                    if (sent == 0) {
+                        warnOfUtf16(line);
+                    }
+                    send(producer, line, separator, sent + 1, each, outcomes.ofLine(sent + 1));
+                    sent++;
                 }
-                send(producer, line, sent + 1, each, outcomes);
-                sent++;
+            } catch (CommandFailure badLine) {
+                outcomes.failure.compareAndSet(null, badLine);
             }
             producer.flush();
         }
         terminal.err().println("sent " + sent + ", acknowledged " + outcomes.acknowledged.get());
-        TidemarkException failure = outcomes.failure.get();
+        CommandFailure failure = outcomes.failure.get();
         if (failure != null) {
             throw failure;
         }
         return 0;
+    }
+
+    /** Options override the file, under either name of a key. */
+    private ProducerConfig config() {
+        Properties properties = cluster.properties();
+        if (acks != null) {
+            properties.remove("request.required.acks");
+            properties.setProperty("acks", acks.name());
+        }
+        if (compression != null) {
+            properties.remove("compression.codec");
+            properties.setProperty("compression.type", compression.name());
+        }
+        return ProducerConfig.from(properties);
+    }
+
+    private void warnOfUtf16(byte[] firstLine) {
+        if (firstLine.length >= 2 && HexFormat.of().formatHex(firstLine, 0, 2).matches("fffe|feff")) {
+            terminal.err()
+                    .println("warning: the input looks like UTF-16, but is split at each byte 0x0A and sent"
+                            + " unchanged; convert text with 'iconv -f UTF-16 -t UTF-8'");
+        }
+    }
+
+    /** Reverses the JVM's decoding of an argument, which replaces bytes that are invalid in the locale. */
+    private static byte[] typedBytes(String option, String text) {
+        Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+        if (text.contains("\uFFFD")) {
+            throw new CommandFailure(option + " has bytes that are invalid in this locale: charset=" + charset
+                    + "; use ASCII, or set LC_ALL to a locale with their encoding");
+        }
+        return text.getBytes(charset.newEncoder().canEncode(text) ? charset : StandardCharsets.UTF_8);
+    }
+
+    private static int indexOf(byte[] line, byte[] separator) {
+        for (int at = 0; at <= line.length - separator.length; at++) {
+            if (Arrays.equals(line, at, at + separator.length, separator, 0, separator.length)) {
+                return at;
+            }
+        }
+        return -1;
     }
 
     private RecordHeaders headers() {
@@ -129,28 +175,36 @@ public final class ProduceCommand implements Callable<Integer> {
             if (at < 1) {
                 throw new CommandFailure("--header must be KEY=VALUE: header=" + header);
             }
-            all.add(header.substring(0, at), header.substring(at + 1).getBytes(StandardCharsets.UTF_8));
+            byte[] bytes = typedBytes("--header", header);
+            all.add(
+                    header.substring(0, at),
+                    Arrays.copyOfRange(bytes, indexOf(bytes, new byte[] {'='}) + 1, bytes.length));
         }
         return all;
     }
 
-    private void send(Producer producer, String line, long number, RecordHeaders each, SendCallback callback) {
+    private void send(
+            Producer producer,
+            byte[] line,
+            byte @Nullable [] separator,
+            long number,
+            RecordHeaders each,
+            SendCallback callback) {
         byte[] key = null;
-        String value = line;
-        if (keySeparator != null) {
-            int at = line.indexOf(keySeparator);
+        byte[] value = line;
+        if (separator != null) {
+            int at = indexOf(line, separator);
             if (at < 0) {
                 throw new CommandFailure("a line has no key separator: line=" + number + ", keySeparator="
                         + keySeparator + "; correct the input or omit --key-separator");
             }
-            key = line.substring(0, at).getBytes(StandardCharsets.UTF_8);
-            value = line.substring(at + keySeparator.length());
+            key = Arrays.copyOf(line, at);
+            value = Arrays.copyOfRange(line, at + separator.length, line.length);
         }
-        byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (partition == null) {
-            producer.send(topic, key, bytes, each, callback);
+            producer.send(topic, key, value, each, callback);
         } else {
-            producer.send(topic, partition, key, bytes, each, callback);
+            producer.send(topic, partition, key, value, each, callback);
         }
     }
 }

@@ -7,6 +7,7 @@ import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.cli.ClusterOptions;
+import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Terminal;
 import java.time.OffsetDateTime;
@@ -107,9 +108,9 @@ final class GroupResetOffsetsCommand implements Callable<Integer> {
             };
         } else if (to == null || shift != null) {
             throw misuse("specify either --to or --shift-by");
-        } else if (to.equals("beginning")) {
+        } else if (KafkaOptions.position(to).equals("beginning")) {
             return (consumer, log, previous) -> log.start();
-        } else if (to.equals("end")) {
+        } else if (KafkaOptions.position(to).equals("end")) {
             return (consumer, log, previous) -> log.end();
         } else if (to.matches("[0-9]{1,18}")) {
             long offset = Long.parseLong(to);

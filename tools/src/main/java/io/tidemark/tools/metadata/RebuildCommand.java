@@ -1,7 +1,6 @@
 package io.tidemark.tools.metadata;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.migration.DirectoryInventory;
 import io.tidemark.migration.MetadataRebuild;
 import io.tidemark.migration.MetadataStore;
@@ -112,7 +111,7 @@ final class RebuildCommand implements Runnable {
         }
         try {
             return DirectoryInventory.fromJson(
-                    new String(LocalFiles.read(source, "inventory", "check the path"), UTF_8));
+                    TypedText.decode(LocalFiles.read(source, "inventory", "check the path")));
         } catch (MigrationException malformed) {
             throw new CommandFailure("file=" + source + ": " + malformed.getMessage(), malformed);
         }

@@ -1,14 +1,13 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.controller.TopicConfig;
-import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.metadata.AdminInboxJson;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.wire.AdminSettings;
 import java.io.IOException;
 import java.io.StringReader;
@@ -37,12 +36,8 @@ final class ManualTest {
 
     @Test
     void shouldListEveryBrokerKey() throws IOException {
-        Properties unknown = properties("no.such.key=1");
-        // The error lists the valid keys.
-        String error = assertThrows(IllegalArgumentException.class, () -> BrokerConfig.from(unknown))
-                .getMessage();
-        Set<String> keys = new TreeSet<>(List.of(find("\\[(.*?)]", error).get(0).split(", ", -1)));
-        CoordinationSecurity.SETTINGS.forEach(key -> keys.add("coordination." + key));
+        Set<String> keys = new TreeSet<>(BrokerConfig.keys());
+        keys.removeAll(SecurityConfig.KEYS);
 
         assertEquals(
                 keys,

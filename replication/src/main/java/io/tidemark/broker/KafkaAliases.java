@@ -1,0 +1,114 @@
+package io.tidemark.broker;
+
+import io.tidemark.broker.GivenProperties.Value;
+import io.tidemark.text.ConfigKeys;
+import java.util.List;
+import java.util.Map;
+
+/** Kafka's names for broker keys with the same meaning. */
+final class KafkaAliases {
+    /** Each row has an own key, then Kafka's names in order of precedence. */
+    private static final List<List<String>> ROWS =
+            """
+            advertised.host               advertised.host.name
+            batch.bytes.max               message.max.bytes
+            broker.id                     node.id
+            cleaner.memory.bytes          log.cleaner.dedupe.buffer.size
+            cleanup.policy                log.cleanup.policy
+            coordination                  zookeeper.connect
+            data.directory                log.dirs log.dir
+            delete.retention.ms           log.cleaner.delete.retention.ms
+            flush.interval.ms             log.flush.interval.ms log.flush.scheduler.interval.ms
+            host                          host.name
+            index.interval.bytes          log.index.interval.bytes
+            leader.imbalance.percent      leader.imbalance.per.broker.percentage
+            leader.rebalance.interval.ms  leader.imbalance.check.interval.seconds
+            max.compaction.lag.ms         log.cleaner.max.compaction.lag.ms
+            min.cleanable.dirty.ratio     log.cleaner.min.cleanable.ratio
+            min.compaction.lag.ms         log.cleaner.min.compaction.lag.ms
+            min.isr                       min.insync.replicas
+            offsets.retention.ms          offsets.retention.minutes
+            rack                          broker.rack
+            recovery.threads              num.recovery.threads.per.data.dir
+            replica.lag.max.ms            replica.lag.time.max.ms
+            replica.lag.max.records       replica.lag.max.messages
+            retention.bytes               log.retention.bytes
+            retention.ms                  log.retention.ms log.retention.minutes log.retention.hours
+            segment.bytes                 log.segment.bytes
+            segment.ms                    log.roll.ms log.roll.hours
+            session.ttl.ms                zookeeper.session.timeout.ms broker.session.timeout.ms
+            timestamp.type                log.message.timestamp.type
+            """.lines().map(row -> List.of(row.split(" +", -1))).toList();
+
+    private static final Map<String, Long> UNIT_MS =
+            Map.of("ms", 1L, "seconds", 1000L, "minutes", 60_000L, "hours", 3_600_000L);
+    /** 100 years. Kafka's users write the largest number for no limit. */
+    private static final long UNLIMITED_ABOVE_MS = 3_155_760_000_000L;
+
+    private static final long KAFKA_REPLICA_LAG_MS = 30_000;
+
+    private KafkaAliases() {}
+
+    static List<String> names() {
+        return ROWS.stream().flatMap(row -> row.stream().skip(1)).toList();
+    }
+
+    static void offer(GivenProperties given) {
+        for (List<String> row : ROWS) {
+            given.firstOf(row.subList(1, row.size()))
+                    .ifPresent(alias -> given.offer(row.get(0), alias, text -> convert(alias, text)));
+        }
+    }
+
+    /** Adjusts values that are valid in Kafka, but outside this broker's ranges. */
+    static void adjust(Map<String, Value> values) {
+        Value session = values.get(BrokerSetting.SESSION_TTL.key());
+        if (session != null && names().contains(session.source())) {
+            long sessionMs = Long.parseLong(session.text());
+            if (sessionMs > BrokerSetting.REPLICA_LAG_MAX.defaultValue().toMillis()) {
+                values.putIfAbsent(
+                        BrokerSetting.REPLICA_LAG_MAX.key(),
+                        new Value(session.source(), Long.toString(Math.max(sessionMs, KAFKA_REPLICA_LAG_MS))));
+            }
+        }
+        String requestMemory = BrokerSetting.REQUEST_MEMORY_BYTES.key();
+        values.remove(requestMemory, new Value(requestMemory, "-1"));
+    }
+
+    private static String convert(String alias, String text) {
+        Long unitMs = UNIT_MS.get(alias.substring(alias.lastIndexOf('.') + 1));
+        if (unitMs != null) {
+            return millis(alias, text, unitMs);
+        }
+        return switch (alias) {
+            case "zookeeper.connect" -> ConfigKeys.zooKeeperUri(text);
+            case "log.dirs", "log.dir" -> directory(alias, text);
+            case "log.message.timestamp.type" ->
+                text.replaceFirst("(?i)^CreateTime$", "CREATE_TIME").replaceFirst("(?i)^LogAppendTime$", "APPEND_TIME");
+            default -> text;
+        };
+    }
+
+    private static String millis(String alias, String text, long unitMs) {
+        long count;
+        try {
+            count = Long.parseLong(text);
+        } catch (NumberFormatException notANumber) {
+            throw new IllegalArgumentException(alias + " must be a whole number: " + alias + "=" + text, notANumber);
+        }
+        return count < 0 || count > UNLIMITED_ABOVE_MS / unitMs ? "-1" : Long.toString(count * unitMs);
+    }
+
+    private static String directory(String alias, String text) {
+        List<String> directories = ConfigKeys.items(text);
+        if (directories.size() != 1) {
+            throw new IllegalArgumentException(alias + " must name one directory: directories=" + directories.size()
+                    + "; combine the disks into one volume, or run one broker per disk");
+        }
+        if (text.matches("[\"'].*|.*\\s#.*")) {
+            throw new IllegalArgumentException(
+                    alias + " must be a path without quotes or a comment: " + alias + "=" + text);
+        }
+        return directories.get(0);
+    }
+}

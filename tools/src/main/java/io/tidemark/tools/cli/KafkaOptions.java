@@ -1,0 +1,118 @@
+package io.tidemark.tools.cli;
+
+import io.tidemark.client.Acks;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.TypeConversionException;
+
+/** Rewrites the options of Kafka's tools to those of a command, wherever the command has an equivalent. */
+public final class KafkaOptions {
+    /** Each row has Kafka's option and its replacement, which may include a value. */
+    private static final Map<String, String> REPLACEMENTS = """
+            --bootstrap-server        --brokers
+            --bootstrap-servers       --brokers
+            --broker-list             --brokers
+            --compression-codec       --compression
+            --consumer.config         --command-config
+            --delete-config           --reset
+            --from-beginning          --from=beginning
+            --max-messages            --max
+            --offset                  --from
+            --override                --set
+            --producer.config         --command-config
+            --reassignment-json-file  --plan
+            --replica-assignment      --assignment
+            --request-required-acks   --acks
+            --timeout-ms              --timeout
+            --zookeeper               --coordination
+            """.lines()
+            .map(row -> row.split(" +", -1))
+            .collect(Collectors.toUnmodifiableMap(row -> row[0], row -> row[1]));
+
+    private KafkaOptions() {}
+
+    public static String[] translate(CommandLine root, String... args) {
+        Deque<String> rest = new ArrayDeque<>(List.of(args));
+        List<String> result = new ArrayList<>();
+        CommandSpec command = root.getCommandSpec();
+        while (!rest.isEmpty() && !rest.getFirst().equals("--")) {
+            String word = rest.removeFirst();
+            CommandLine subcommand = command.subcommands().get(word);
+            OptionSpec own = command.optionsMap().get(word.split("=", 2)[0]);
+            result.add(own == null ? replace(command, word, rest) : word);
+            if (subcommand != null) {
+                command = subcommand.getCommandSpec();
+            } else if (own != null && own.arity().min() > 0 && !word.contains("=") && !rest.isEmpty()) {
+                result.add(rest.removeFirst());
+            }
+        }
+        result.addAll(rest);
+        return result.toArray(String[]::new);
+    }
+
+    /** Returns the equivalent of a word, taking its value from {@code rest} if needed, or else the word itself. */
+    private static String replace(CommandSpec command, String word, Deque<String> rest) {
+        String[] parts = word.split("=", 2);
+        String name = parts[0];
+        boolean hasValue =
+                parts.length == 2 || (!rest.isEmpty() && !rest.getFirst().startsWith("--"));
+        Supplier<String> value = () -> parts.length == 2 ? parts[1] : rest.removeFirst();
+        if (hasValue && isParameter(command, name)) {
+            return value.get();
+        }
+        String replacement = REPLACEMENTS.get(name);
+        if (replacement == null || !command.optionsMap().containsKey(replacement.split("=", 2)[0])) {
+            return word;
+        }
+        if (replacement.contains("=")) {
+            return parts.length == 1 ? replacement : word;
+        }
+        return hasValue ? replacement + "=" + convert(name, value.get()) : replacement;
+    }
+
+    /** The topic and group commands take their subject as a parameter. */
+    private static boolean isParameter(CommandSpec command, String name) {
+        List<String> labels = switch (name) {
+            case "--topic" -> command.qualifiedName().contains(" topic ") ? List.of("NAME", "TOPIC") : List.of();
+            case "--group" -> List.of("GROUP");
+            default -> List.of();
+        };
+        return command.positionalParameters().stream().anyMatch(parameter -> labels.contains(parameter.paramLabel()));
+    }
+
+    private static String convert(String name, String value) {
+        if (name.equals("--timeout-ms") && value.matches("\\d+(\\.\\d+)?")) {
+            return Double.toString(Double.parseDouble(value) / 1000);
+        }
+        return name.equals("--zookeeper") && !value.contains("://") ? "zk://" + value : value;
+    }
+
+    /** Parses an acknowledgement level, given by name or by Kafka's number. */
+    public static Acks acks(String text) {
+        return Stream.of(Acks.values())
+                .filter(acks -> acks.name().equalsIgnoreCase(text)
+                        || Byte.toString(acks.code()).equals(text))
+                .findFirst()
+                .orElseThrow(() -> new TypeConversionException(
+                        "expected all (-1), leader (1) or none (0) but was '" + text + "'"));
+    }
+
+    /** Returns {@code beginning} or {@code end} for any of their names, and other positions unchanged. */
+    public static String position(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "beginning", "earliest" -> "beginning";
+            case "end", "latest" -> "end";
+            default -> text;
+        };
+    }
+}
