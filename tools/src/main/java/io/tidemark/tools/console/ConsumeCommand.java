@@ -37,8 +37,8 @@ public final class ConsumeCommand implements Callable<Integer> {
     private static final String END = "end";
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
 
-    /** Bounds the records that are printed again after a kill. */
-    private static final int RECORDS_PER_COMMIT = 1000;
+    /** Bounds the records that are printed again after a kill, and the writes before an output error is noticed. */
+    private static final int RECORDS_PER_POLL = 1000;
 
     private final Terminal terminal;
 
@@ -145,8 +145,9 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
 
     private ConsumerConfig config(ConsumerConfig file) {
+        int recordsMax = Math.min(file.maxPollRecords(), RECORDS_PER_POLL);
         if (group == null) {
-            return file;
+            return file.toBuilder().maxPollRecords(recordsMax).build();
         }
         OffsetReset reset = switch (from) {
             case BEGINNING -> OffsetReset.EARLIEST;
@@ -156,7 +157,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         boolean needsCommittedOffset = fromOption == null && file.autoOffsetReset() == OffsetReset.NONE;
         return file.toBuilder()
                 .autoOffsetReset(needsCommittedOffset ? OffsetReset.NONE : reset)
-                .maxPollRecords(Math.min(file.maxPollRecords(), RECORDS_PER_COMMIT))
+                .maxPollRecords(recordsMax)
                 .build();
     }
 
