@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.text.LogText;
 import io.tidemark.broker.BrokerState.Status;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
@@ -131,7 +132,7 @@ final class BrokerMonitor implements ConductorObserver {
             }
         }
         if (count <= FAILURES_LOGGED || Long.bitCount(count) == 1) {
-            LOG.error("broker {} had an error while stopping: {}, errors={}", config.brokerId(), reason, count, cause);
+            LOG.error("broker {} had an error while stopping: {}, errors={}", config.brokerId(), LogText.escape(reason), count, cause);
         }
     }
 

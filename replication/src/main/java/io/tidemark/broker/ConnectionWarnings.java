@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.text.LogText;
 import io.tidemark.transport.ConnectionProblem;
 import java.util.EnumMap;
 import java.util.Map;
@@ -30,7 +31,7 @@ final class ConnectionWarnings implements ConnectionProblem.Listener {
         Long lastNs = loggedAtNs.get(problem);
         if (lastNs == null || nowNs - lastNs >= INTERVAL_NS) {
             loggedAtNs.put(problem, nowNs);
-            LOG.warn("{}: brokerId={}, total={}, {}", problem.text(), brokerId, total, details);
+            LOG.warn("{}: brokerId={}, total={}, {}", problem.text(), brokerId, total, LogText.escape(details));
         }
     }
 }

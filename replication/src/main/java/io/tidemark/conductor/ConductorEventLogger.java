@@ -1,5 +1,6 @@
 package io.tidemark.conductor;
 
+import io.tidemark.text.LogText;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
@@ -99,7 +100,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                 brokerId,
                 registration.broker().incarnation(),
                 registration.broker().intactSince(),
-                registration.clusterId());
+                LogText.escape(registration.clusterId()));
     }
 
     void lapsed(String reason) {
@@ -107,16 +108,16 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                 "Broker {} lost its coordination session and accepts only writes with acks ALL until it "
                         + "registers again: {}",
                 brokerId,
-                reason);
+                LogText.escape(reason));
     }
 
     void fenced(String reason) {
-        LOG.warn("Broker {} is fenced until it registers again: {}", brokerId, reason);
+        LOG.warn("Broker {} is fenced until it registers again: {}", brokerId, LogText.escape(reason));
     }
 
     void brokerFailed(String reason, @Nullable Throwable cause) {
         hasFailed = true;
-        LOG.error("Broker {} failed and stopped serving: {}; fix the cause and restart it", brokerId, reason, cause);
+        LOG.error("Broker {} failed and stopped serving: {}; fix the cause and restart it", brokerId, LogText.escape(reason), cause);
     }
 
     void deregistrationFailed(Throwable cause) {
@@ -143,11 +144,11 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void malformedValue(MetadataFormatException broken) {
-        LOG.error("Broker {} skipped a malformed value in the coordination store: {}", brokerId, broken.getMessage());
+        LOG.error("Broker {} skipped a malformed value in the coordination store: {}", brokerId, LogText.escape(broken.getMessage()));
     }
 
     void malformedRequest(RuntimeException broken) {
-        LOG.warn("Broker {} dropped a malformed request: {}", brokerId, broken.getMessage());
+        LOG.warn("Broker {} dropped a malformed request: {}", brokerId, LogText.escape(broken.getMessage()));
     }
 
     void requestDropped() {
@@ -232,7 +233,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     void resigned(long epoch, String reason) {
         changes.controllerChanged(false);
-        LOG.info("Broker {} resigned as controller: epoch={}, reason={}", brokerId, epoch, reason);
+        LOG.info("Broker {} resigned as controller: epoch={}, reason={}", brokerId, epoch, LogText.escape(reason));
     }
 
     void throttleChanged(String rate) {
@@ -244,6 +245,6 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void inboxRejected(Key key, String reason) {
-        LOG.warn("Controller {} rejected an admin request: key={}: {}", brokerId, key, reason);
+        LOG.warn("Controller {} rejected an admin request: key={}: {}", brokerId, LogText.escape(key), LogText.escape(reason));
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.text.LogText;
 import com.lmax.disruptor.EventPoller;
 import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;
@@ -211,7 +212,7 @@ final class Lane implements ReplicaSink {
         try {
             decode(source, request.frame(), event);
         } catch (WireFormatException e) {
-            LOG.warn("Closing the connection of an embedded client: {}", e.getMessage());
+            LOG.warn("Closing the connection of an embedded client: {}", LogText.escape(e.getMessage()));
             source.closeAfterReply();
         }
     }
@@ -526,7 +527,7 @@ final class Lane implements ReplicaSink {
                     "Retrying the fetch of {}: the leader sent an invalid batch: times={}, {}",
                     partition.log.partition(),
                     partition.corruptReplies,
-                    message);
+                    LogText.escape(message));
         }
     }
 
@@ -543,7 +544,7 @@ final class Lane implements ReplicaSink {
                 "Leader {} rejected the fetch connection of broker {}: {}",
                 broker,
                 context.config().brokerId(),
-                text);
+                LogText.escape(text));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -348,10 +349,10 @@ final class BrokerConnection implements ConnectionHandler {
             if (cause instanceof WireFormatException && !lastFailure.equals(cause.getMessage())) {
                 LOG.warn(
                         "closed a connection after a malformed reply: address={}, cause={}",
-                        address,
-                        cause.getMessage());
+                        LogText.escape(address),
+                        LogText.escape(cause.getMessage()));
             } else if (cause != null) {
-                LOG.debug("a connection failed: address={}", address, cause);
+                LOG.debug("a connection failed: address={}", LogText.escape(address), cause);
             }
             lost(cause == null ? "connection closed by the broker" : String.valueOf(cause.getMessage()));
         }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.transport.NettyTransport;
 import java.util.List;
 import java.util.function.Supplier;
@@ -46,7 +47,7 @@ final class BrokerDiscovery {
             found = source.get();
         } catch (Throwable e) {
             if (!Thread.currentThread().isInterrupted()) {
-                LOG.warn("no known broker replies, and no other was found: cause={}", e.toString());
+                LOG.warn("no known broker replies, and no other was found: cause={}", LogText.escape(e.toString()));
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
@@ -95,7 +96,7 @@ final class ChunkReader {
             failed.add(partition);
             throw failure;
         }
-        LOG.warn("the consumer reset its position: autoOffsetReset={}, cause={}", policy, failure.getMessage());
+        LOG.warn("the consumer reset its position: autoOffsetReset={}, cause={}", policy, LogText.escape(failure.getMessage()));
     }
 
     /** Returns whether {@link #repeatFailure} would throw. */

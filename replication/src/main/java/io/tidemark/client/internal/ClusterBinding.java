@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -50,7 +51,7 @@ final class ClusterBinding {
         if (!brokerClusterId.equals(foreignIds.put(address, brokerClusterId))) {
             LOG.warn(
                     "{}; the client sends nothing there: correct the address, or connect a new client to that cluster",
-                    describe(address));
+                    LogText.escape(describe(address)));
             publishWarning();
         }
         return "WRONG_CLUSTER";

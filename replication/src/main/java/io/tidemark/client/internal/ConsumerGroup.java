@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
@@ -183,7 +184,7 @@ final class ConsumerGroup {
         if (config.enableAutoCommit()) {
             final var unused = commit(assignment.positions()).whenComplete((offsets, failure) -> {
                 if (failure != null) {
-                    LOG.warn("an automatic commit failed, so records may be read again: {}", failure.getMessage());
+                    LOG.warn("an automatic commit failed, so records may be read again: {}", LogText.escape(failure.getMessage()));
                 }
             });
         }

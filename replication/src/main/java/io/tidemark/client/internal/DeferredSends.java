@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.RecordPosition;
@@ -110,7 +111,7 @@ final class DeferredSends {
         try {
             callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, failure);
         } catch (Throwable e) {
-            LOG.error("a send callback threw: topic={}", topic, e);
+            LOG.error("a send callback threw: topic={}", LogText.escape(topic), e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
@@ -146,8 +147,8 @@ final class Fetcher {
                     first.partition(),
                     stalled.size(),
                     TimeUnit.NANOSECONDS.toMillis(first.fetchStalledNs(nowNs, 0)),
-                    first.wantsCommittedOffset() ? "the committed offset is not available" : lastFailure,
-                    context.agent().cluster().warning());
+                    first.wantsCommittedOffset() ? "the committed offset is not available" : LogText.escape(lastFailure),
+                    LogText.escape(context.agent().cluster().warning()));
             lastFailure = NO_REPLY;
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
@@ -176,7 +177,7 @@ final class GroupMember {
                 LOG.warn(
                         "the consumer is waiting for its group: group={}, state={}; check that brokers"
                                 + " are running and that all members poll",
-                        requests.group(),
+                        LogText.escape(requests.group()),
                         state);
             }
         }
@@ -217,7 +218,7 @@ final class GroupMember {
             LOG.warn(
                     "the consumer left its group because it did not poll in time: group={},"
                             + " maxPollInterval={}; raise that or lower maxPollRecords",
-                    requests.group(),
+                    LogText.escape(requests.group()),
                     config.maxPollInterval());
             leave();
             publish(new Lost(join, null));
@@ -274,7 +275,7 @@ final class GroupMember {
         if (isAssigned()) {
             LOG.warn(
                     "the consumer was removed from its group, and joins again when it polls: {}",
-                    requests.describe(reply));
+                    LogText.escape(requests.describe(reply)));
             stop();
             publish(new Lost(join, null));
         } else {

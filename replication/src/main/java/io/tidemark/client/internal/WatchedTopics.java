@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.TopicDescription;
 import java.util.HashMap;
 import java.util.Map;
@@ -76,9 +77,9 @@ final class WatchedTopics {
             warnAtNs = Deadlines.after(nowNs, WARN_NS);
             LOG.warn(
                     "subscribed topics do not exist: group={}, topics={}; they are read once they are created",
-                    group,
+                    LogText.escape(group),
                     topics.stream()
-                            .filter(topic -> !remembered.containsKey(topic))
+                            .filter(topic -> !remembered.containsKey(topic)).map(LogText::escape)
                             .toList());
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.tools.admin;
 
+import io.tidemark.text.LogText;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
@@ -29,7 +30,7 @@ final class ClusterPrinter {
                     BROKER,
                     broker.id(),
                     broker.host() + ":" + broker.port(),
-                    broker.rack().isEmpty() ? "-" : broker.rack(),
+                    broker.rack().isEmpty() ? "-" : LogText.escape(broker.rack()),
                     broker.incarnation(),
                     status(broker),
                     share.leads(),

@@ -1,5 +1,6 @@
 package io.tidemark.tools.group;
 
+import io.tidemark.text.LogText;
 import io.tidemark.client.Client;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.cli.JsonText;
@@ -32,7 +33,7 @@ final class GroupListCommand implements Callable<Integer> {
             if (json) {
                 JsonText.print(terminal.out(), out -> out.writeArray(groups.toArray(String[]::new), 0, groups.size()));
             } else {
-                groups.forEach(terminal.out()::println);
+                groups.stream().map(LogText::escape).forEach(terminal.out()::println);
             }
         }
         return 0;

@@ -1,5 +1,6 @@
 package io.tidemark.tools.group;
 
+import io.tidemark.text.LogText;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
@@ -81,11 +82,11 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
     }
 
     void printTable(PrintStream out) {
-        out.println("group=" + group.groupId() + " state=" + group.state() + " generation=" + group.generation()
+        out.println("group=" + cell(group.groupId()) + " state=" + group.state() + " generation=" + group.generation()
                 + " coordinator=" + group.coordinator() + " members="
                 + group.members().size() + " lag=" + cell(totalLag()));
         for (MemberDescription member : group.members()) {
-            out.println("member=" + member.memberId() + " instance=" + cell(member.groupInstanceId()) + " partitions="
+            out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId()) + " partitions="
                     + member.assignment().size());
         }
         int width = rows.stream().mapToInt(row -> row.name().topic().length()).reduce("topic".length(), Math::max);
@@ -104,7 +105,7 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
     }
 
     private static String cell(@Nullable Object value) {
-        return value == null ? "-" : value.toString();
+        return value == null ? "-" : LogText.escape(value);
     }
 
     void writeJson(JsonGenerator json) throws IOException {
