@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.ClusterSampler;
+import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
@@ -109,6 +110,14 @@ public final class Broker implements AutoCloseable {
         try {
             listeners.forEach(monitor::addListener);
             Broker broker = new Broker(config, lifecycle, monitor, lifecycle.start(shared));
+            lifecycle
+                    .http()
+                    .ifPresent(http -> http.attach(
+                            broker,
+                            lifecycle.metrics()::image,
+                            broker.sampler,
+                            SystemSeams.nanoClock(),
+                            SystemSeams.epochClock()));
             monitor.started();
             LOG.info(
                     "broker {} started: version={}, address={}, dataDirectory={}",
@@ -143,6 +152,15 @@ public final class Broker implements AutoCloseable {
     /** Returns the advertised {@code host:port}. The port defaults to the one that was bound. */
     public String address() {
         return config.advertisedHost() + ":" + port;
+    }
+
+    /**
+     * Returns the address of the {@linkplain BrokerConfig.Builder#httpListen HTTP server}.
+     *
+     * @return {@code host:port} with the port that was bound, or empty if the server is off
+     */
+    public Optional<String> httpAddress() {
+        return lifecycle.http().map(BrokerHttp::address);
     }
 
     /**
@@ -263,6 +281,7 @@ public final class Broker implements AutoCloseable {
 
     private void stop(boolean isClean) {
         lifecycle.requireCloser();
+        lifecycle.http().ifPresent(BrokerHttp::brokerStopping);
         sampler.close();
         clients.close(isClean);
         synchronized (closeLock) {

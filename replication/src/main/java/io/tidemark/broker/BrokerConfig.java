@@ -193,6 +193,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.RACK.get(values.byName);
     }
 
+    /** Returns the address of the HTTP server, or an empty string if it is off. */
+    public String httpListen() {
+        return BrokerSetting.HTTP_LISTEN.get(values.byName);
+    }
+
     /** Returns the limit on client connections, excluding brokers and embedded clients. */
     public int connectionsMax() {
         return BrokerSetting.CONNECTIONS_MAX.get(values.byName);
@@ -480,6 +485,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder rack(String value) {
             return set(BrokerSetting.RACK, value);
+        }
+
+        /**
+         * Serves a status page, Prometheus metrics and a health check on {@code HOST:PORT}, without TLS or
+         * authentication. For port 0, see {@link Broker#httpAddress}. Default empty, for off. Key: {@code http.listen}.
+         */
+        public Builder httpListen(String value) {
+            return set(BrokerSetting.HTTP_LISTEN, value);
         }
 
         /**

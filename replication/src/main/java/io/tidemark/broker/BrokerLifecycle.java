@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -51,6 +52,7 @@ final class BrokerLifecycle {
     private @Nullable LogStore store;
     private BrokerSecurity security = BrokerSecurity.none();
     private @Nullable RunningAgent securityThread;
+    private @Nullable BrokerHttp http;
     private volatile @Nullable BrokerAgents agents;
     private final @Nullable HostInvoker invoker;
     private final List<RunningAgent> laneThreads = new ArrayList<>();
@@ -74,6 +76,11 @@ final class BrokerLifecycle {
         requireJvmFlags();
         checkStart();
         openSecurity();
+        if (!config.httpListen().isEmpty()) {
+            // Early, so that health checks get a reply during recovery.
+            http = new BrokerHttp(config, monitor::state, SystemSeams::newThread);
+            http.start();
+        }
         BrokerAgents.Seams seams = SystemSeams.ofBroker(config, security);
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
@@ -131,6 +138,10 @@ final class BrokerLifecycle {
 
     BrokerMetrics metrics() {
         return Objects.requireNonNull(metrics, "the broker was not started");
+    }
+
+    Optional<BrokerHttp> http() {
+        return Optional.ofNullable(http);
     }
 
     List<LaneAgent> lanes() {
@@ -212,6 +223,7 @@ final class BrokerLifecycle {
         if (coordination != null) {
             step("close the coordination client", () -> done(coordination::close));
         }
+        http().ifPresent(server -> step("stop the HTTP server", () -> done(server::close)));
     }
 
     private void requireJvmFlags() {

@@ -1,11 +1,11 @@
 package io.tidemark.broker;
 
-import io.tidemark.text.LogText;
 import io.tidemark.broker.BrokerState.Status;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.GroupsTopic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -132,7 +132,12 @@ final class BrokerMonitor implements ConductorObserver {
             }
         }
         if (count <= FAILURES_LOGGED || Long.bitCount(count) == 1) {
-            LOG.error("broker {} had an error while stopping: {}, errors={}", config.brokerId(), LogText.escape(reason), count, cause);
+            LOG.error(
+                    "broker {} had an error while stopping: {}, errors={}",
+                    config.brokerId(),
+                    LogText.escape(reason),
+                    count,
+                    cause);
         }
     }
 

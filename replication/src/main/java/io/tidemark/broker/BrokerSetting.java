@@ -60,6 +60,8 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
+    static final BrokerSetting<String> HTTP_LISTEN =
+            of("httpListen", "http.listen", "", text -> text, (value, problems) -> problems.checkHttpListen(value));
     static final BrokerSetting<Integer> CONNECTIONS_MAX =
             integer("connectionsMax", "max.connections", SystemSeams.connectionsByProcess(), 1, Integer.MAX_VALUE);
     static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX =

@@ -5,6 +5,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Spelling;
+import io.tidemark.transport.http.HttpAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +96,16 @@ final class ConfigProblems {
             TopicConfig.DEFAULT.with(settings);
         } catch (IllegalArgumentException invalid) {
             add("invalid topic default: " + invalid.getMessage());
+        }
+    }
+
+    void checkHttpListen(String address) {
+        try {
+            if (!address.isEmpty()) {
+                HttpAddress.parse(address);
+            }
+        } catch (IllegalArgumentException malformed) {
+            add("invalid HTTP address: http.listen=" + LogText.escape(address) + "; " + malformed.getMessage());
         }
     }
 

@@ -1,6 +1,5 @@
 package io.tidemark.conductor;
 
-import io.tidemark.text.LogText;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
@@ -10,6 +9,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.OutdatedReplicaException;
+import io.tidemark.text.LogText;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -117,7 +117,11 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     void brokerFailed(String reason, @Nullable Throwable cause) {
         hasFailed = true;
-        LOG.error("Broker {} failed and stopped serving: {}; fix the cause and restart it", brokerId, LogText.escape(reason), cause);
+        LOG.error(
+                "Broker {} failed and stopped serving: {}; fix the cause and restart it",
+                brokerId,
+                LogText.escape(reason),
+                cause);
     }
 
     void deregistrationFailed(Throwable cause) {
@@ -144,7 +148,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void malformedValue(MetadataFormatException broken) {
-        LOG.error("Broker {} skipped a malformed value in the coordination store: {}", brokerId, LogText.escape(broken.getMessage()));
+        LOG.error(
+                "Broker {} skipped a malformed value in the coordination store: {}",
+                brokerId,
+                LogText.escape(broken.getMessage()));
     }
 
     void malformedRequest(RuntimeException broken) {
@@ -245,6 +252,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void inboxRejected(Key key, String reason) {
-        LOG.warn("Controller {} rejected an admin request: key={}: {}", brokerId, LogText.escape(key), LogText.escape(reason));
+        LOG.warn(
+                "Controller {} rejected an admin request: key={}: {}",
+                brokerId,
+                LogText.escape(key),
+                LogText.escape(reason));
     }
 }

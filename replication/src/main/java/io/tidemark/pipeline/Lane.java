@@ -1,6 +1,5 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.text.LogText;
 import com.lmax.disruptor.EventPoller;
 import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;
@@ -10,6 +9,7 @@ import io.tidemark.fetch.FollowerFetcher;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.fetch.ReplicaSink;
 import io.tidemark.fetch.ServedPartition;
+import io.tidemark.text.LogText;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;

@@ -9,9 +9,12 @@ import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
+import java.util.stream.Stream;
 
-/** Finds an offset by time or by leader epoch for an offsets request. Owned by the progress stage. */
+/** Finds an offset by time or by leader epoch, or the replica lag. Owned by the progress stage. */
 final class OffsetLookup {
     /** The result; each part is -1 if there is none. */
     record Found(long offset, long timestamp, int epoch) {
@@ -22,13 +25,16 @@ final class OffsetLookup {
     private final RecordBatch batch = new RecordBatch();
 
     /** Sets the event's result or error. */
-    void find(ReplicationEvent event, Log log, long highWatermark) {
+    void find(ReplicationEvent event, LanePartition partition, PartitionState state, long highWatermark) {
+        Log log = partition.log;
         event.found = Found.NONE;
         if (event.findTimestamp >= 0 && event.findEpoch >= 0) {
             event.fail(ErrorCode.INVALID_REQUEST, null);
         } else if (event.findEpoch >= 0) {
             EpochEnd end = log.endOffsetForEpoch(event.findEpoch);
             event.found = new Found(end.endOffset(), -1, end.epoch());
+        } else if (event.findTimestamp == Schema.FIND_REPLICA_LAG) {
+            event.found = new Found(replicaLag(partition, state), -1, -1);
         } else if (event.findTimestamp >= 0) {
             try {
                 event.found = byTime(log, event.findTimestamp, highWatermark);
@@ -41,6 +47,14 @@ final class OffsetLookup {
                 event.fail(ErrorCode.STORAGE_ERROR, null);
             }
         }
+    }
+
+    private static long replicaLag(LanePartition partition, PartitionState state) {
+        return Stream.concat(state.assignment().stream(), state.adding().stream())
+                .filter(broker -> broker != state.leader().broker())
+                .mapToLong(broker -> partition.log.logEndOffset()
+                        - partition.served.followers().offsetOf(broker))
+                .reduce(0, Math::max);
     }
 
     private Found byTime(Log log, long timestamp, long highWatermark) {

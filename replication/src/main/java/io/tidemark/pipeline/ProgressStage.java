@@ -195,7 +195,7 @@ final class ProgressStage {
             event.baseOffset = partition.log.logStartOffset();
             event.nextOffset = leader.endOffsetForClients();
             event.leaderEpoch = epoch;
-            offsetLookup.find(event, partition.log, event.nextOffset);
+            offsetLookup.find(event, partition, leader.state(), event.nextOffset);
         }
     }
 

@@ -10,6 +10,9 @@ public final class Schema {
     /** The version that this process writes. */
     public static final int VERSION = MessageHeaderDecoder.SCHEMA_VERSION;
 
+    /** As an offsets request's {@code findTimestamp}, asks for the slowest follower's lag in {@code foundOffset}. */
+    public static final long FIND_REPLICA_LAG = -2;
+
     private static final List<Schema> VERSIONS =
             IntStream.rangeClosed(0, VERSION).mapToObj(Schema::new).toList();
 

@@ -31,6 +31,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.migration",
             "io.tidemark.partition",
             "io.tidemark.pipeline",
+            "io.tidemark.text",
             "io.tidemark.transport",
             "io.tidemark.wire"
         },
@@ -42,7 +43,8 @@ class ReplicationArchitectureTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(resideInAPackage("io.tidemark.client"), resideInAPackage("io.tidemark.client.internal"))
-            .ignoreDependency(resideInAPackage("io.tidemark.broker"), resideInAPackage("io.tidemark.broker.internal"));
+            .ignoreDependency(
+                    resideInAPackage("io.tidemark.broker"), resideInAPackage("io.tidemark.broker.internal.."));
 
     // Migration blocks and uses real files, time and randomness, so brokers and clients must not call it.
     @ArchTest
@@ -105,9 +107,10 @@ class ReplicationArchitectureTest {
             .resideInAnyPackage("com.lmax.disruptor..");
 
     @ArchTest
-    static final ArchRule ONLY_METADATA_AND_MIGRATION_USE_JSON = noClasses()
+    static final ArchRule ONLY_METADATA_MIGRATION_AND_HTTP_USE_JSON = noClasses()
             .that()
-            .resideOutsideOfPackages("io.tidemark.metadata..", "io.tidemark.migration..")
+            .resideOutsideOfPackages(
+                    "io.tidemark.metadata..", "io.tidemark.migration..", "io.tidemark.broker.internal.http")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("com.fasterxml.jackson..");

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
         name = "broker",
         description = {
             "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
-            "Prints one line when it is ready: ready broker=ID address=HOST:PORT data=DIR"
+            "Prints one line when it is ready: ready broker=ID address=HOST:PORT [http=HOST:PORT] data=DIR"
         })
 class BrokerCommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
@@ -83,6 +83,12 @@ class BrokerCommand implements Callable<Integer> {
 
     @Option(names = "--rack", paramLabel = "NAME", description = "The broker's rack; replicas are spread across racks.")
     private @Nullable String rack;
+
+    @Option(
+            names = "--http",
+            paramLabel = "HOST:PORT",
+            description = "Serve a read-only status page, /metrics, /health and /api/cluster (default: off).")
+    private @Nullable String http;
 
     @Option(
             names = "--on-coordination-loss",
@@ -137,7 +143,10 @@ class BrokerCommand implements Callable<Integer> {
                 ParentWatch.start(terminal.in(), shutdown::request);
             }
             terminal.out()
-                    .println(READY + broker.brokerId() + " address=" + broker.address() + " data="
+                    .println(READY + broker.brokerId() + " address=" + broker.address()
+                            + broker.httpAddress()
+                                    .map(address -> " http=" + address)
+                                    .orElse("") + " data="
                             + checked.dataDirectory().toAbsolutePath());
             terminal.out().flush();
             runUntilShutdown(broker, shutdown);
@@ -180,6 +189,7 @@ class BrokerCommand implements Callable<Integer> {
         set(properties, "advertised.port", advertisedPort);
         set(properties, "port", port);
         set(properties, "rack", rack);
+        set(properties, "http.listen", http);
         set(properties, "on.coordination.loss", onCoordinationLoss);
         return properties;
     }

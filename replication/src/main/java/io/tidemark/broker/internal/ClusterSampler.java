@@ -69,7 +69,7 @@ public final class ClusterSampler {
     }
 
     /** Like {@link #latest}, but the sample need only cover the groups that this broker coordinates. */
-    synchronized ClusterSample latestOfOwnGroups() {
+    public synchronized ClusterSample latestOfOwnGroups() {
         ownGroupsWantedUntilNs = clock.nanoTime() + OWN_GROUPS_WANTED_NS;
         request();
         return ofOwnGroups;

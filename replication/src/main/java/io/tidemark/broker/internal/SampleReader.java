@@ -56,16 +56,21 @@ final class SampleReader {
         ClusterReader.Groups found = cluster.groups(online);
         Set<PartitionId> wanted = new HashSet<>(partitions);
         found.descriptions().forEach(group -> group.offsets().forEach(offset -> wanted.add(idOf(offset))));
-        Map<PartitionId, Long> highWatermarks = highWatermarks(wanted);
+        ClusterReader.Progress<PartitionId> progress = progress(wanted);
+        Map<PartitionId, Long> highWatermarks = progress.highWatermarks();
         List<ClusterSample.Group> groups = found.descriptions().stream()
                 .map(group -> withLag(group, highWatermarks))
                 .sorted(Comparator.comparing(ClusterSample.Group::id))
                 .toList();
         return new ClusterSample(
-                timeMs, highWatermarks, groups, found.isComplete() && online.size() == coordinators.size());
+                timeMs,
+                highWatermarks,
+                progress.replicaLags(),
+                groups,
+                found.isComplete() && online.size() == coordinators.size());
     }
 
-    private Map<PartitionId, Long> highWatermarks(Set<PartitionId> partitions) {
+    private ClusterReader.Progress<PartitionId> progress(Set<PartitionId> partitions) {
         Map<PartitionId, TopicPartition> names = new HashMap<>();
         for (PartitionId id : partitions) {
             if (isOnline(id)) {
@@ -73,7 +78,7 @@ final class SampleReader {
                         .ifPresent(topic -> names.put(id, new TopicPartition(topic.name(), id.partition())));
             }
         }
-        return cluster.highWatermarks(names);
+        return cluster.progress(names);
     }
 
     private ClusterSample.Group withLag(GroupReply description, Map<PartitionId, Long> highWatermarks) {

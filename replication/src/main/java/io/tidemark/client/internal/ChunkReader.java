@@ -1,6 +1,5 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
@@ -12,6 +11,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -96,7 +96,10 @@ final class ChunkReader {
             failed.add(partition);
             throw failure;
         }
-        LOG.warn("the consumer reset its position: autoOffsetReset={}, cause={}", policy, LogText.escape(failure.getMessage()));
+        LOG.warn(
+                "the consumer reset its position: autoOffsetReset={}, cause={}",
+                policy,
+                LogText.escape(failure.getMessage()));
     }
 
     /** Returns whether {@link #repeatFailure} would throw. */

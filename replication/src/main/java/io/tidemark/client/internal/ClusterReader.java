@@ -5,6 +5,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.Schema;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -23,6 +24,9 @@ public final class ClusterReader {
 
     /** Successful replies to Describe, and whether all coordinators replied. */
     public record Groups(List<GroupReply> descriptions, boolean isComplete) {}
+
+    /** Values under the keys of their partitions. Brokers of the first release report no replica lag. */
+    public record Progress<K>(Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}
 
     private ClusterReader(ClientAgent.Context context) {
         this.context = context;
@@ -58,14 +62,19 @@ public final class ClusterReader {
                 listed.size() == lists.size() && described.size() == describes.size());
     }
 
-    /** Returns the high watermarks under the keys of their partitions. */
-    public <K> Map<K, Long> highWatermarks(Map<K, TopicPartition> partitions) {
+    public <K> Progress<K> progress(Map<K, TopicPartition> partitions) {
         final Map<K, OffsetsCall> calls = new HashMap<>();
         partitions.forEach((key, name) ->
-                calls.put(key, new OffsetsCall(name, OffsetsCall.NO_TIMESTAMP, context.metadata(), deadlineNs())));
+                calls.put(key, new OffsetsCall(name, Schema.FIND_REPLICA_LAG, context.metadata(), deadlineNs())));
         final Map<K, Long> ends = new HashMap<>();
-        askAll(calls).forEach((key, offsets) -> ends.put(key, offsets.end()));
-        return Collections.unmodifiableMap(ends);
+        final Map<K, Long> lags = new HashMap<>();
+        askAll(calls).forEach((key, offsets) -> {
+            ends.put(key, offsets.end());
+            if (offsets.found() != null) {
+                lags.put(key, offsets.found().offset());
+            }
+        });
+        return new Progress<>(Collections.unmodifiableMap(ends), Collections.unmodifiableMap(lags));
     }
 
     /** Returns the results of the calls that succeed. */

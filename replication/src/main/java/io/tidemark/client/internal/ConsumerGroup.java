@@ -1,6 +1,5 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
@@ -9,6 +8,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupOffset;
@@ -184,7 +184,9 @@ final class ConsumerGroup {
         if (config.enableAutoCommit()) {
             final var unused = commit(assignment.positions()).whenComplete((offsets, failure) -> {
                 if (failure != null) {
-                    LOG.warn("an automatic commit failed, so records may be read again: {}", LogText.escape(failure.getMessage()));
+                    LOG.warn(
+                            "an automatic commit failed, so records may be read again: {}",
+                            LogText.escape(failure.getMessage()));
                 }
             });
         }

@@ -1,11 +1,11 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;

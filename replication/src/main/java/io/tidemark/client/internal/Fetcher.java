@@ -1,6 +1,5 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
@@ -11,6 +10,7 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.text.LogText;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -147,7 +147,9 @@ final class Fetcher {
                     first.partition(),
                     stalled.size(),
                     TimeUnit.NANOSECONDS.toMillis(first.fetchStalledNs(nowNs, 0)),
-                    first.wantsCommittedOffset() ? "the committed offset is not available" : LogText.escape(lastFailure),
+                    first.wantsCommittedOffset()
+                            ? "the committed offset is not available"
+                            : LogText.escape(lastFailure),
                     LogText.escape(context.agent().cluster().warning()));
             lastFailure = NO_REPLY;
         }

@@ -1,9 +1,9 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;

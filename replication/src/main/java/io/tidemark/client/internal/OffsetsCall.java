@@ -43,7 +43,7 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
 
     @Override
     int sinceVersion() {
-        return timestamp == NO_TIMESTAMP ? 0 : 1;
+        return timestamp < 0 ? 0 : 1;
     }
 
     @Override

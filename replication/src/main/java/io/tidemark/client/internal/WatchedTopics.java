@@ -1,7 +1,7 @@
 package io.tidemark.client.internal;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.text.LogText;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -79,7 +79,8 @@ final class WatchedTopics {
                     "subscribed topics do not exist: group={}, topics={}; they are read once they are created",
                     LogText.escape(group),
                     topics.stream()
-                            .filter(topic -> !remembered.containsKey(topic)).map(LogText::escape)
+                            .filter(topic -> !remembered.containsKey(topic))
+                            .map(LogText::escape)
                             .toList());
         }
     }

@@ -1,10 +1,10 @@
 package io.tidemark.tools.admin;
 
-import io.tidemark.text.LogText;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.PartitionDescription;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;

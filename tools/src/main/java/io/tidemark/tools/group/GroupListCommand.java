@@ -1,7 +1,7 @@
 package io.tidemark.tools.group;
 
-import io.tidemark.text.LogText;
 import io.tidemark.client.Client;
+import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.system.Terminal;

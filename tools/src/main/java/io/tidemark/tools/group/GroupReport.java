@@ -1,6 +1,5 @@
 package io.tidemark.tools.group;
 
-import io.tidemark.text.LogText;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
@@ -9,6 +8,7 @@ import io.tidemark.client.MemberDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.text.LogText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -86,8 +86,8 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
                 + " coordinator=" + group.coordinator() + " members="
                 + group.members().size() + " lag=" + cell(totalLag()));
         for (MemberDescription member : group.members()) {
-            out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId()) + " partitions="
-                    + member.assignment().size());
+            out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId())
+                    + " partitions=" + member.assignment().size());
         }
         int width = rows.stream().mapToInt(row -> row.name().topic().length()).reduce("topic".length(), Math::max);
         String format = "%-" + width + "s  %9s  %12s  %12s  %12s  %s%n";

@@ -1,0 +1,164 @@
+package io.tidemark.broker.internal.http;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerStartException;
+import io.tidemark.broker.BrokerState;
+import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.ClusterSampler;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.TopicState;
+import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.transport.TransportException;
+import io.tidemark.transport.http.HttpAddress;
+import io.tidemark.transport.http.HttpReply;
+import io.tidemark.transport.http.HttpServer;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A broker's HTTP endpoints. The server's thread replies to health checks itself, and a worker renders everything whose
+ * cost grows with the cluster. Neither waits for a broker thread. Thread-safe.
+ */
+public final class BrokerHttp {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerHttp.class);
+    private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(30);
+    private static final long HISTORY_INTERVAL_MS = 250;
+    private static final String METRICS = "/metrics";
+    private static final String CLUSTER = "/api/cluster";
+
+    private final BrokerConfig config;
+    private final Supplier<BrokerState> state;
+    private final BiFunction<String, Runnable, Thread> threadFactory;
+    private final HttpReply page = StatusPage.load();
+    private final HttpAddress configured;
+    private final HttpServer server;
+    private final ScheduledExecutorService worker;
+    private final List<Thread> threads = new CopyOnWriteArrayList<>();
+    private volatile Map<String, SharedRenderer> renderers = Map.of();
+    private volatile boolean isBrokerStopping;
+
+    /** Opens nothing until {@link #start}. */
+    public BrokerHttp(
+            BrokerConfig config, Supplier<BrokerState> state, BiFunction<String, Runnable, Thread> threadFactory) {
+        this.config = config;
+        this.state = state;
+        this.threadFactory = threadFactory;
+        configured = HttpAddress.parse(config.httpListen());
+        server = new HttpServer(configured, CONNECTION_TIMEOUT, this::route);
+        worker = Executors.newSingleThreadScheduledExecutor(task -> newThread("http-worker", task));
+    }
+
+    private Thread newThread(String part, Runnable task) {
+        Thread thread = threadFactory.apply(BrokerAgents.threadName(config, part), task);
+        thread.setUncaughtExceptionHandler((ended, cause) ->
+                LOG.error("The HTTP server of broker {} has failed; restart the broker", config.brokerId(), cause));
+        threads.add(thread);
+        return thread;
+    }
+
+    /** Starts serving health checks. The caller must call {@link #close} even if this throws. */
+    public void start() {
+        newThread("http", server).start();
+        InetSocketAddress bound;
+        try {
+            bound = server.awaitAddress();
+        } catch (TransportException e) {
+            throw new BrokerStartException(
+                    e.getMessage() + "; set http.listen or --http to an address of this machine and a free port", e);
+        }
+        LOG.info("Broker {} serves its status page at http://{}/", config.brokerId(), address());
+        if (!bound.getAddress().isLoopbackAddress()) {
+            LOG.warn(
+                    "Broker {} serves HTTP beyond loopback without authentication or TLS: address={}; anyone who can"
+                            + " connect sees topic and group names, so restrict the port with a firewall or proxy",
+                    config.brokerId(),
+                    address());
+        }
+    }
+
+    /** Returns the configured host and the bound port. */
+    public String address() {
+        return configured.host() + ":" + server.awaitAddress().getPort();
+    }
+
+    /** Enables the endpoints that need a started broker. */
+    public void attach(
+            Broker broker,
+            Supplier<ClusterImage> image,
+            ClusterSampler sampler,
+            NanoClock clock,
+            EpochClock wallClock) {
+        LeadershipHistory history = new LeadershipHistory();
+        var unused = worker.scheduleWithFixedDelay(
+                () -> history.update(image.get(), wallClock.time()), 0, HISTORY_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        SharedRenderer metrics = new SharedRenderer(
+                worker,
+                clock,
+                () -> image.get().topics().stream().noneMatch(TopicState::isInternal)
+                        || sampler.latestOfOwnGroups().timeMs() > 0,
+                () -> HttpReply.of(200, PrometheusText.CONTENT_TYPE, PrometheusText.of(broker.metrics())));
+        SharedRenderer cluster =
+                new SharedRenderer(worker, clock, () -> sampler.latest().timeMs() > 0, () -> {
+                    ClusterImage current = image.get();
+                    long nowMs = wallClock.time();
+                    history.update(current, nowMs);
+                    var self = new ClusterStatus.Self(config.brokerId(), state.get(), broker.counters());
+                    return Json.reply(
+                            200, new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs)::write);
+                });
+        renderers = Map.of(METRICS, metrics, CLUSTER, cluster);
+    }
+
+    private CompletionStage<HttpReply> route(String path) {
+        SharedRenderer renderer = renderers.get(path);
+        if (renderer != null) {
+            return renderer.request();
+        }
+        return completedStage(
+                switch (path) {
+                    case "/" -> page;
+                    case "/health" -> health();
+                    case METRICS, CLUSTER -> HttpReply.error(503, "the broker is starting");
+                    default -> HttpReply.error(404, "not found; use /, /health, /metrics or /api/cluster");
+                });
+    }
+
+    private HttpReply health() {
+        BrokerState current = state.get();
+        boolean isStopping = isBrokerStopping && current.isRunning();
+        return Json.reply(current.isRunning() && !isStopping ? 200 : 503, json -> {
+            json.writeStringField(
+                    "status", isStopping ? "STOPPING" : current.status().name());
+            json.writeNumberField("brokerId", config.brokerId());
+            json.writeStringField("reason", isStopping ? "the broker is shutting down" : current.reason());
+        });
+    }
+
+    /** Fails health checks from now on. */
+    public void brokerStopping() {
+        isBrokerStopping = true;
+    }
+
+    /** Closes all sockets and waits for the threads to end. Ignores interrupts. */
+    public void close() {
+        server.stop();
+        worker.shutdownNow();
+        threads.forEach(thread -> Uninterruptibly.join(thread, config.closeTimeout()));
+    }
+}

@@ -1,0 +1,215 @@
+package io.tidemark.broker.internal.http;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.broker.BrokerState;
+import io.tidemark.broker.internal.ClusterSample;
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.TopicState;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** The content of {@code /api/cluster}: one broker's metadata, joined with a sample of offsets and groups. */
+final class ClusterStatus {
+    private static final long SAMPLE_AGE_MAX_MS = 15_000;
+
+    /** The broker that serves the request. */
+    record Self(int brokerId, BrokerState state, Map<String, Long> counters) {}
+
+    private enum Status {
+        OFFLINE("Offline partitions, which have no leader"),
+        BELOW_MIN_ISR("Partitions below min ISR, which reject writes with acks ALL"),
+        UNDER_REPLICATED("Under-replicated partitions"),
+        REASSIGNING(""),
+        ONLINE("");
+
+        private final String problem;
+
+        Status(String problem) {
+            this.problem = problem;
+        }
+    }
+
+    private record Partition(String topic, PartitionId id, PartitionState state, int leader) {
+        Status status() {
+            if (leader == LeadershipHistory.NONE) {
+                return Status.OFFLINE;
+            } else if (!state.hasMinIsr()) {
+                return Status.BELOW_MIN_ISR;
+            } else if (state.isr().size() < state.assignment().size()) {
+                return Status.UNDER_REPLICATED;
+            }
+            return state.isReassigning() ? Status.REASSIGNING : Status.ONLINE;
+        }
+
+        List<Integer> replicas() {
+            return Stream.concat(state.assignment().stream(), state.adding().stream())
+                    .distinct()
+                    .toList();
+        }
+    }
+
+    private final Self self;
+    private final ClusterImage image;
+    private final ClusterSample sample;
+    private final List<LeadershipHistory.Change> changes;
+    private final long nowMs;
+    private final List<Partition> partitions = new ArrayList<>();
+    private final SortedSet<Integer> brokers = new TreeSet<>();
+    private final Map<PartitionId, Long> groupLags = new HashMap<>();
+
+    ClusterStatus(
+            Self self, ClusterImage image, ClusterSample sample, List<LeadershipHistory.Change> changes, long nowMs) {
+        this.self = self;
+        this.image = image;
+        this.sample = sample;
+        this.changes = changes;
+        this.nowMs = nowMs;
+        for (TopicState topic : image.topics()) {
+            for (int number = 0; number < topic.partitions(); number++) {
+                PartitionId id = new PartitionId(topic.topicId(), number);
+                image.partition(id)
+                        .ifPresent(known -> partitions.add(new Partition(
+                                topic.name(), id, known.state(), LeadershipHistory.liveLeader(image, known.state()))));
+            }
+        }
+        brokers.addAll(image.brokers().keySet());
+        partitions.forEach(partition -> brokers.addAll(partition.replicas()));
+        for (ClusterSample.Group group : sample.groups()) {
+            group.offsets().forEach(offset -> groupLags.merge(offset.partition(), offset.lag(), Math::max));
+        }
+    }
+
+    private boolean isStale() {
+        return !self.state.isRunning() || self.counters.getOrDefault("coordination.connected", 0L) == 0;
+    }
+
+    private List<String> problems() {
+        List<String> problems = new ArrayList<>();
+        if (isStale()) {
+            String cause = self.state.isRunning()
+                    ? "cannot reach the coordination service"
+                    : "is " + self.state.status() + " (" + self.state.reason() + ")";
+            problems.add("Broker " + self.brokerId + " " + cause + ", so its view of the cluster may be stale");
+        }
+        long broken = self.counters.getOrDefault("replicas.broken", 0L);
+        if (broken > 0) {
+            problems.add("Failed logs on broker " + self.brokerId + ": " + broken);
+        }
+        if (LeadershipHistory.liveController(image) == LeadershipHistory.NONE) {
+            problems.add("There is no controller");
+        }
+        brokers.stream()
+                .filter(id -> !image.brokers().containsKey(id))
+                .forEach(id -> problems.add("Broker " + id + " is down"));
+        for (Status status : Status.values()) {
+            long count = partitions.stream()
+                    .filter(partition -> partition.status() == status)
+                    .count();
+            if (count > 0 && !status.problem.isEmpty()) {
+                problems.add(status.problem + ": " + count);
+            }
+        }
+        return problems;
+    }
+
+    private List<String> gaps() {
+        if (sample.timeMs() == 0) {
+            return List.of("Offsets and groups have not been read yet");
+        }
+        List<String> gaps = new ArrayList<>();
+        if (nowMs - sample.timeMs() > SAMPLE_AGE_MAX_MS) {
+            gaps.add("Offsets and groups are " + (nowMs - sample.timeMs()) / 1000 + " s old");
+        }
+        long unread = partitions.stream()
+                .filter(partition -> !sample.highWatermarks().containsKey(partition.id))
+                .count();
+        if (unread > 0) {
+            gaps.add("Partitions whose leader has not reported offsets: " + unread);
+        }
+        if (!sample.hasAllGroups()) {
+            gaps.add("Groups may be missing, because a coordinator did not reply");
+        }
+        return gaps;
+    }
+
+    void write(JsonGenerator json) throws IOException {
+        json.writeStringField("clusterId", image.clusterId());
+        json.writeNumberField("brokerId", self.brokerId);
+        json.writeNumberField("timeMs", nowMs);
+        Json.numberOrNull(json, "sampleTimeMs", sample.timeMs() == 0 ? ClusterSample.UNKNOWN : sample.timeMs());
+        json.writeBooleanField("stale", isStale());
+        Json.values(json, "problems", problems());
+        Json.values(json, "incomplete", gaps());
+        Json.numberOrNull(json, "controller", LeadershipHistory.liveController(image));
+        json.writeNumberField("controllerEpoch", image.controllerEpoch());
+        Json.objects(json, "brokers", brokers, this::writeBroker);
+        Json.objects(json, "partitions", partitions, this::writePartition);
+        Json.objects(json, "groups", sample.groups(), ClusterStatus::writeGroup);
+        Json.objects(json, "leadershipChanges", changes, ClusterStatus::writeChange);
+    }
+
+    private void writeBroker(JsonGenerator json, int id) throws IOException {
+        BrokerRegistration broker = image.brokers().get(id);
+        json.writeNumberField("id", id);
+        json.writeStringField(
+                "status", broker == null ? "DOWN" : broker.status().name());
+        json.writeStringField("address", broker == null ? null : broker.host() + ":" + broker.port());
+        json.writeStringField("rack", broker == null ? null : broker.rack());
+        json.writeNumberField(
+                "leaders",
+                partitions.stream().filter(partition -> partition.leader == id).count());
+    }
+
+    private void writePartition(JsonGenerator json, Partition partition) throws IOException {
+        PartitionId id = partition.id;
+        json.writeStringField("topic", partition.topic);
+        json.writeNumberField("partition", id.partition());
+        json.writeStringField("status", partition.status().name());
+        Json.numberOrNull(json, "leader", partition.leader);
+        json.writeNumberField("leaderEpoch", partition.state.leaderEpoch());
+        Json.values(json, "replicas", partition.replicas());
+        Json.values(
+                json,
+                "isr",
+                partition.state.isr().stream().map(Replica::broker).sorted().toList());
+        Json.numberOrNull(json, "highWatermark", sample.highWatermarks().getOrDefault(id, ClusterSample.UNKNOWN));
+        Json.numberOrNull(json, "replicaLag", sample.replicaLags().getOrDefault(id, ClusterSample.UNKNOWN));
+        Json.numberOrNull(json, "groupLag", groupLags.getOrDefault(id, ClusterSample.UNKNOWN));
+    }
+
+    private static void writeGroup(JsonGenerator json, ClusterSample.Group group) throws IOException {
+        json.writeStringField("id", group.id());
+        json.writeStringField("state", group.state());
+        Json.numberOrNull(json, "coordinator", group.coordinator());
+        json.writeNumberField("members", group.members());
+        Json.values(
+                json,
+                "topics",
+                group.offsets().stream()
+                        .map(ClusterSample.Offset::topic)
+                        .distinct()
+                        .sorted()
+                        .toList());
+        var lags = group.offsets().stream().mapToLong(ClusterSample.Offset::lag).summaryStatistics();
+        Json.numberOrNull(
+                json, "lag", lags.getCount() == 0 || lags.getMin() < 0 ? ClusterSample.UNKNOWN : lags.getSum());
+    }
+
+    private static void writeChange(JsonGenerator json, LeadershipHistory.Change change) throws IOException {
+        json.writeNumberField("timeMs", change.timeMs());
+        json.writeStringField("topic", change.topic());
+        Json.values(json, "partitions", change.partitions());
+        Json.numberOrNull(json, "from", change.from());
+        Json.numberOrNull(json, "to", change.to());
+    }
+}

@@ -1,0 +1,79 @@
+package io.tidemark.broker.internal.http;
+
+import io.tidemark.metrics.Histogram;
+import io.tidemark.metrics.Metric;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+
+/** Formats metrics in version 0.0.4 of the Prometheus text format. */
+final class PrometheusText {
+    static final String CONTENT_TYPE = "text/plain; version=0.0.4";
+
+    private final StringBuilder out = new StringBuilder();
+
+    private PrometheusText() {}
+
+    static String of(List<Metric> metrics) {
+        PrometheusText text = new PrometheusText();
+        String family = "";
+        String name = "";
+        for (Metric metric : metrics) {
+            if (!metric.name().equals(family)) {
+                family = metric.name();
+                name = "tidemark_" + family.replace('.', '_') + (metric.type() == Metric.Type.COUNTER ? "_total" : "");
+                text.comment("HELP", name, escape(metric.help()));
+                text.comment("TYPE", name, metric.type().name().toLowerCase(Locale.ROOT));
+            }
+            text.series(name, metric);
+        }
+        return text.out.toString();
+    }
+
+    private void comment(String kind, String name, String text) {
+        out.append(String.join(" ", "#", kind, name, text)).append('\n');
+    }
+
+    private void series(String name, Metric metric) {
+        String labels = labels(metric.labels());
+        Histogram histogram = metric.histogram();
+        if (histogram == null) {
+            sample(name, labels, metric.value());
+            return;
+        }
+        String prefix = labels.isEmpty() ? "" : labels + ",";
+        for (Histogram.Bucket bucket : histogram.buckets()) {
+            String bound =
+                    BigDecimal.valueOf(bucket.upperBound()).stripTrailingZeros().toPlainString();
+            sample(name + "_bucket", prefix + label("le", bound), bucket.count());
+        }
+        sample(name + "_bucket", prefix + label("le", "+Inf"), histogram.count());
+        sample(name + "_sum", labels, histogram.sum());
+        sample(name + "_count", labels, histogram.count());
+    }
+
+    private void sample(String name, String labels, Number value) {
+        out.append(name);
+        if (!labels.isEmpty()) {
+            out.append('{').append(labels).append('}');
+        }
+        out.append(' ').append(value).append('\n');
+    }
+
+    private static String labels(Map<String, String> labels) {
+        StringJoiner text = new StringJoiner(",");
+        new TreeMap<>(labels).forEach((name, value) -> text.add(label(name.replace('.', '_'), value)));
+        return text.toString();
+    }
+
+    private static String label(String name, String value) {
+        return name + "=\"" + escape(value).replace("\"", "\\\"") + '"';
+    }
+
+    private static String escape(String text) {
+        return text.replace("\\", "\\\\").replace("\n", "\\n");
+    }
+}

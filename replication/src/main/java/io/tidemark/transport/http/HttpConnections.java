@@ -1,0 +1,67 @@
+package io.tidemark.transport.http;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Bounds a server's sockets and reply memory. At a limit the oldest connection is closed, because rejecting the newest
+ * would let slow clients lock out health checks. Server thread only.
+ */
+final class HttpConnections {
+    static final int CONNECTIONS_MAX = 128;
+    static final int REPLY_BYTES_MAX = 16 * 1024 * 1024;
+
+    /** Smaller replies fit in the socket buffer and are not accounted. */
+    private static final int LARGE_REPLY_BYTES = 32 * 1024;
+
+    private final Set<HttpExchange> idle = new LinkedHashSet<>();
+    private final Set<HttpExchange> active = new LinkedHashSet<>();
+    private final Map<HttpExchange, HttpReply> sending = new LinkedHashMap<>();
+
+    /** Tracks a connection that is new, or has sent its reply and waits for the client to close. */
+    void idle(HttpExchange exchange) {
+        remove(exchange);
+        if (idle.size() + active.size() >= CONNECTIONS_MAX) {
+            // Neither kind can displace the other completely.
+            closeOldest(idle.size() >= CONNECTIONS_MAX / 4 ? idle : active);
+        }
+        idle.add(exchange);
+    }
+
+    void requested(HttpExchange exchange) {
+        idle.remove(exchange);
+        active.add(exchange);
+    }
+
+    /** The new reply is always sent, even if it alone exceeds the limit. */
+    void sending(HttpExchange exchange, HttpReply reply) {
+        if (reply.body.length >= LARGE_REPLY_BYTES) {
+            while (bytesExcept(reply) > REPLY_BYTES_MAX) {
+                closeOldest(sending.keySet());
+            }
+            sending.put(exchange, reply);
+        }
+    }
+
+    void remove(HttpExchange exchange) {
+        idle.remove(exchange);
+        active.remove(exchange);
+        sending.remove(exchange);
+    }
+
+    private long bytesExcept(HttpReply reply) {
+        return sending.values().stream()
+                .distinct()
+                .filter(other -> other != reply)
+                .mapToLong(other -> other.body.length)
+                .sum();
+    }
+
+    private void closeOldest(Set<HttpExchange> exchanges) {
+        HttpExchange oldest = exchanges.iterator().next();
+        remove(oldest);
+        oldest.close();
+    }
+}

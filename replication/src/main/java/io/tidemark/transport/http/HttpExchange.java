@@ -1,0 +1,162 @@
+package io.tidemark.transport.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpChunkedInput;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.handler.stream.ChunkedStream;
+import io.netty.handler.stream.ChunkedWriteHandler;
+import io.netty.util.concurrent.Future;
+import java.io.ByteArrayInputStream;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/** One connection, which serves one request. Server thread only. */
+final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
+    private static final int HEADER_BYTES_MAX = 16 * 1024;
+    private static final int INPUT_BYTES_MAX = 2 * 1024 * 1024;
+    private static final Pattern ORIGIN = Pattern.compile("^https?://[^/]*");
+
+    private final SocketChannel channel;
+    private final HttpConnections connections;
+    private final Function<String, CompletionStage<HttpReply>> routes;
+    private boolean hasRequest;
+    private boolean isHead;
+    private boolean hasReplied;
+
+    HttpExchange(
+            SocketChannel channel, HttpConnections connections, Function<String, CompletionStage<HttpReply>> routes) {
+        this.channel = channel;
+        this.connections = connections;
+        this.routes = routes;
+    }
+
+    void start(Duration timeout) {
+        connections.idle(this);
+        Future<?> deadline = channel.eventLoop().schedule(this::close, timeout.toNanos(), TimeUnit.NANOSECONDS);
+        channel.closeFuture().addListener(closed -> {
+            deadline.cancel(false);
+            connections.remove(this);
+        });
+        channel.pipeline()
+                .addLast(
+                        new InputLimit(),
+                        new HttpRequestDecoder(new HttpDecoderConfig().setMaxHeaderSize(HEADER_BYTES_MAX)),
+                        new HttpResponseEncoder(),
+                        new ChunkedWriteHandler(),
+                        this);
+    }
+
+    void close() {
+        ChannelFuture unused = channel.close();
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+        if (hasRequest || !channel.isOpen() || !(message instanceof HttpRequest request)) {
+            return;
+        }
+        hasRequest = true;
+        isHead = request.method().equals(HttpMethod.HEAD);
+        connections.requested(this);
+        Throwable malformed = request.decoderResult().cause();
+        if (malformed instanceof TooLongHttpHeaderException) {
+            send(HttpReply.error(431, "the headers are too large: bytesMax=" + HEADER_BYTES_MAX));
+        } else if (malformed instanceof TooLongHttpLineException) {
+            send(HttpReply.error(414, "the request line is too long"));
+        } else if (malformed != null) {
+            send(HttpReply.error(400, "malformed request; this port serves plain HTTP/1.1"));
+        } else if (!isHead && !request.method().equals(HttpMethod.GET)) {
+            send(HttpReply.error(405, "this server is read-only; use GET or HEAD"));
+        } else {
+            String path = new QueryStringDecoder(ORIGIN.matcher(request.uri()).replaceFirst("")).rawPath();
+            routes.apply(path).thenAcceptAsync(this::send, channel.eventLoop());
+        }
+    }
+
+    private void send(HttpReply reply) {
+        if (!channel.isOpen()) {
+            return;
+        }
+        connections.sending(this, reply);
+        HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status));
+        head.headers()
+                .set("Content-Type", reply.contentType)
+                .set("Content-Length", reply.body.length)
+                .set("Content-Security-Policy", reply.securityPolicy)
+                .set("X-Content-Type-Options", "nosniff")
+                .set("Cache-Control", "no-store")
+                .set("Allow", "GET, HEAD")
+                .set("Connection", "close");
+        ChannelFuture unused = channel.write(head);
+        // Streaming avoids a copy of the whole body for each slow reader.
+        Object body = isHead
+                ? LastHttpContent.EMPTY_LAST_CONTENT
+                : new HttpChunkedInput(new ChunkedStream(new ByteArrayInputStream(reply.body)));
+        channel.writeAndFlush(body).addListener(sent -> finish(sent.isSuccess()));
+    }
+
+    /** Leaves the close to the client: closing with unread input resets the connection, which can discard the reply. */
+    private void finish(boolean isSent) {
+        hasReplied = true;
+        if (isSent && !channel.isInputShutdown()) {
+            connections.idle(this);
+            ChannelFuture unused = channel.shutdownOutput();
+        } else {
+            close();
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent && (!hasRequest || hasReplied)) {
+            close();
+        }
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // Deprecated for outbound handlers only.
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        close();
+    }
+
+    /** Discards what follows the request's headers, and closes a connection that keeps sending. */
+    private final class InputLimit extends ChannelInboundHandlerAdapter {
+        private long received;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf bytes = (ByteBuf) message;
+            received += bytes.readableBytes();
+            if (hasRequest) {
+                bytes.release();
+            } else {
+                context.fireChannelRead(bytes);
+            }
+            if (received > INPUT_BYTES_MAX) {
+                close();
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.tidemark.transport.http;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ManualIoEventLoop;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.Future;
+import io.tidemark.transport.TransportException;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Serves GET and HEAD on the thread that calls {@link #run}. The other methods are thread-safe. */
+public final class HttpServer implements Runnable {
+    private static final int SEND_BUFFER_BYTES = 256 * 1024;
+
+    private final HttpAddress address;
+    private final Duration timeout;
+    private final Function<String, CompletionStage<HttpReply>> routes;
+    private final HttpConnections connections = new HttpConnections();
+    private final CompletableFuture<InetSocketAddress> bound = new CompletableFuture<>();
+    private volatile @Nullable ManualIoEventLoop running;
+    private volatile boolean isStopping;
+
+    /**
+     * Creates a server without opening anything.
+     *
+     * @param timeout the lifetime of a connection, which serves one request
+     * @param routes maps a path to its reply, without blocking
+     */
+    public HttpServer(HttpAddress address, Duration timeout, Function<String, CompletionStage<HttpReply>> routes) {
+        this.address = address;
+        this.timeout = timeout;
+        this.routes = routes;
+    }
+
+    /** Waits until the server listens. Throws {@link TransportException} if it cannot; {@link #run} then returns. */
+    public InetSocketAddress awaitAddress() {
+        try {
+            return bound.join();
+        } catch (CompletionException e) {
+            throw new TransportException(
+                    "cannot listen for HTTP: address=" + address + ", cause=" + e.getCause(), e.getCause());
+        }
+    }
+
+    /** Makes {@link #run} close all sockets and return. */
+    public void stop() {
+        isStopping = true;
+        ManualIoEventLoop loop = running;
+        if (loop != null) {
+            loop.wakeup();
+        }
+    }
+
+    @Override
+    public void run() {
+        try {
+            serve(new ManualIoEventLoop(Thread.currentThread(), NioIoHandler.newFactory()));
+        } catch (RuntimeException | Error e) {
+            if (!bound.completeExceptionally(e)) {
+                throw e;
+            }
+        }
+    }
+
+    private void serve(ManualIoEventLoop loop) {
+        running = loop;
+        try {
+            bind(loop);
+            while (!isStopping && !bound.isCompletedExceptionally()) {
+                // An interrupt from the host would make every select return at once.
+                Thread.interrupted();
+                loop.run(TimeUnit.MILLISECONDS.toNanos(500));
+            }
+        } finally {
+            Future<?> unused = loop.shutdownGracefully(0, 0, TimeUnit.NANOSECONDS);
+            while (!loop.isTerminated()) {
+                loop.runNow();
+            }
+        }
+    }
+
+    private void bind(ManualIoEventLoop loop) {
+        InetSocketAddress local = new InetSocketAddress(address.host(), address.port());
+        if (local.isUnresolved()) {
+            bound.completeExceptionally(new UnknownHostException(address.host()));
+            return;
+        }
+        ChannelFuture result = new ServerBootstrap()
+                .group(loop)
+                .channelFactory(() -> new NioServerSocketChannel())
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false, true))
+                .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .childHandler(new ChannelInitializer<SocketChannel>() {
+                    @Override
+                    protected void initChannel(SocketChannel channel) {
+                        new HttpExchange(channel, connections, routes).start(timeout);
+                    }
+                })
+                .bind(local);
+        while (!result.isDone()) {
+            loop.runNow();
+        }
+        if (result.isSuccess()) {
+            bound.complete((InetSocketAddress) result.channel().localAddress());
+        } else {
+            bound.completeExceptionally(result.cause());
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.security.ClientAuth;
+import io.tidemark.security.internal.DevelopmentCa;
+import io.tidemark.transport.http.HttpAddress;
+import io.tidemark.transport.http.RawHttp;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** The HTTP endpoints of real brokers. */
+class BrokerHttpTest {
+    private static final String ANY_PORT = "127.0.0.1:0";
+    private static final String HOSTILE = "<b>\"\nERROR";
+
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark");
+    private final List<String> lines = new CopyOnWriteArrayList<>();
+    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            lines.add(event.getFormattedMessage());
+        }
+    };
+
+    @TempDir
+    Path root;
+
+    @BeforeEach
+    void captureLog() {
+        appender.start();
+        logger.addAppender(appender);
+        logger.setAdditive(false);
+        logger.setLevel(Level.WARN);
+    }
+
+    @AfterEach
+    void checkThreadsHaveEnded() {
+        logger.detachAppender(appender);
+        logger.setAdditive(true);
+        logger.setLevel(null);
+        assertEquals(
+                List.of(),
+                Leftovers.threads().stream()
+                        .filter(name -> name.contains("-http"))
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @EnumSource(ThreadingMode.class)
+    void shouldServeEveryEndpoint(ThreadingMode mode) {
+        try (Broker broker = Broker.start(config(ANY_PORT)
+                .threading(mode)
+                .sessionTtl(Duration.ofMinutes(1))
+                .replicaLagMax(Duration.ofMinutes(1))
+                .build())) {
+            RawHttp http = http(broker);
+            SingleBroker.serve(broker, mode, () -> {
+                long offset = SingleBroker.createAndSend(broker.address());
+                awaitBody(
+                        http,
+                        "/api/cluster",
+                        "\"highWatermark\":1,\"replicaLag\":0",
+                        "\"problems\":[],\"incomplete\":[]");
+                return offset;
+            });
+
+            // An INVOKER broker is not being invoked here.
+            assertEquals(200, http.get("/health").status());
+            assertEquals(200, http.get("/api/cluster").status());
+            awaitBody(http, "/metrics", "\ntidemark_records_in_total 1\n");
+            assertTrue(http.get("/").head().contains("Content-Security-Policy: default-src 'none'"));
+            assertEquals(404, http.get("/../status.js").status());
+            assertFalse(isLogged("HTTP beyond loopback"));
+        }
+    }
+
+    @Test
+    void shouldShowLagAndFailoverOfOtherBrokersInASecuredCluster() throws IOException {
+        var security = DevelopmentCa.create(Files.createDirectory(root.resolve("ca")))
+                .config("broker")
+                .clientAuth(ClientAuth.REQUIRED)
+                .build();
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Duration.ofSeconds(30));
+            for (int id = 1; id <= 3; id++) {
+                cluster.start(
+                        id, config -> config.security(security).rack(HOSTILE).httpListen(ANY_PORT));
+            }
+            RawHttp http = http(cluster.broker(1));
+            Client client = cluster.broker(1).client();
+            client.admin()
+                    .createTopic(NewTopic.builder("t")
+                            .assignment(List.of(List.of(3, 2)))
+                            .minIsr(1)
+                            .build());
+            client.admin()
+                    .alterConsumerGroupOffsets(HOSTILE, Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(0)));
+            client.producer().send("t", null, new byte[1]).join();
+            String name = "\"\\u003Cb\\u003E\\\"\\nERROR\"";
+            awaitBody(http, "/api/cluster", "\"id\":" + name, "\"rack\":" + name, "\"topics\":[\"t\"],\"lag\":1");
+            int coordinator = client.admin().describeConsumerGroup(HOSTILE).coordinator();
+            awaitBody(
+                    http(cluster.broker(coordinator)),
+                    "/metrics",
+                    "{group=\"<b>\\\"\\nERROR\",partition=\"0\",topic=\"t\"} 1\n");
+
+            cluster.close(3);
+            client.producer().send("t", null, new byte[1]).join();
+
+            awaitBody(
+                    http,
+                    "/api/cluster",
+                    "Broker 3 is down",
+                    "\"isr\":[2],\"highWatermark\":2,\"replicaLag\":1,\"groupLag\":2",
+                    "\"topic\":\"t\",\"partitions\":[0],\"from\":3");
+            assertEquals(200, http.get("/health").status());
+        }
+    }
+
+    @Test
+    void shouldFailHealthChecksWhileCoordinationIsUnreachable() {
+        try (Cluster cluster = new Cluster(root)) {
+            RawHttp http = http(cluster.start(1, config -> config.httpListen(ANY_PORT)));
+            cluster.store().faults().partition(cluster.clientOf(1));
+            awaitBody(http, "/health", "FENCED");
+            assertEquals(503, http.get("/health").status());
+            awaitBody(http, "/api/cluster", "\"stale\":true");
+            awaitBody(http, "/metrics", "\ntidemark_broker_running 0\n");
+
+            cluster.store().faults().heal(cluster.clientOf(1));
+            Cluster.await("a healthy broker", () -> http.get("/health").status() == 200);
+        }
+    }
+
+    @Test
+    void shouldReleaseEverythingWhenAPortIsTaken() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + taken.getLocalPort();
+            String message = assertThrows(
+                            BrokerStartException.class,
+                            () -> Broker.start(config(address).build()))
+                    .getMessage();
+            assertTrue(message.startsWith("cannot listen for HTTP: address=" + address), message);
+            assertFalse(Files.exists(root.resolve("data")));
+
+            assertThrows(
+                    BrokerStartException.class,
+                    () -> Broker.start(
+                            config(ANY_PORT).port(taken.getLocalPort()).build()));
+        }
+    }
+
+    @Test
+    void shouldWarnBeyondLoopback() {
+        Broker.start(config("0.0.0.0:0").build()).abort();
+        assertTrue(isLogged("HTTP beyond loopback"), lines::toString);
+    }
+
+    @Test
+    void shouldListenOnIpv6() throws IOException {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getAllByName("::1")[0]) != null, "no IPv6 loopback");
+        try (Broker broker = Broker.start(config("[::1]:0").build())) {
+            assertEquals(200, http(broker).get("/health").status());
+        }
+    }
+
+    @Test
+    void shouldBeOffByDefault() {
+        try (Broker broker = Broker.start(SingleBroker.config(root).build())) {
+            assertEquals(Optional.empty(), broker.httpAddress());
+        }
+    }
+
+    @Test
+    void shouldEscapeGroupNamesInTheLog() {
+        try (Broker broker = Broker.start(SingleBroker.config(root).build());
+                Consumer consumer = broker.client()
+                        .consumer(ConsumerConfig.builder().groupId(HOSTILE).build())) {
+            consumer.subscribe("missing");
+            Cluster.await(
+                    "the warning",
+                    () -> consumer.poll(Duration.ofMillis(10)).isEmpty() && isLogged("group=<b>\"\\nERROR"));
+            assertFalse(isLogged("\n"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"8080", ":8080", "localhost", "localhost:65536", "::1:8080", "http://localhost:8080"})
+    void shouldRejectAMalformedAddress(String address) {
+        String message = assertThrows(IllegalArgumentException.class, config(address)::build)
+                .getMessage();
+        assertTrue(message.contains("=" + address + "; use HOST:PORT"), message);
+    }
+
+    private BrokerConfig.Builder config(String address) {
+        return SingleBroker.config(root.resolve("data")).httpListen(address);
+    }
+
+    private boolean isLogged(String text) {
+        return lines.stream().anyMatch(line -> line.contains(text));
+    }
+
+    private static RawHttp http(Broker broker) {
+        HttpAddress address = HttpAddress.parse(broker.httpAddress().orElseThrow());
+        return new RawHttp(new InetSocketAddress(address.host(), address.port()));
+    }
+
+    private static void awaitBody(RawHttp http, String path, String... parts) {
+        try {
+            Cluster.await(
+                    path + " with " + List.of(parts),
+                    () -> Stream.of(parts).allMatch(http.get(path).body()::contains));
+        } catch (AssertionError late) {
+            throw new AssertionError(late.getMessage() + " in " + http.get(path).body(), late);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.tidemark.transport.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class HttpServerTest {
+    private static final int LARGE_BYTES = HttpConnections.REPLY_BYTES_MAX / 4;
+
+    private final List<Socket> sockets = new ArrayList<>();
+    private final CompletableFuture<HttpReply> late = new CompletableFuture<>();
+    private final Semaphore lateRequests = new Semaphore(0);
+    private HttpServer server;
+    private Thread thread;
+    private RawHttp http;
+
+    @BeforeEach
+    void start() {
+        start(Duration.ofHours(1));
+    }
+
+    private void start(Duration timeout) {
+        server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route);
+        thread = new Thread(server);
+        thread.start();
+        http = new RawHttp(server.awaitAddress());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        server.stop();
+        thread.join(30_000);
+        assertFalse(thread.isAlive());
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+
+    private CompletionStage<HttpReply> route(String path) {
+        if (path.equals("/late")) {
+            lateRequests.release();
+            return late;
+        }
+        return CompletableFuture.completedStage(
+                HttpReply.of(200, "text/plain", path.equals("/large") ? "x".repeat(LARGE_BYTES) : path));
+    }
+
+    private Socket open(String text) throws IOException {
+        Socket socket = http.send(text);
+        sockets.add(socket);
+        return socket;
+    }
+
+    @Test
+    void shouldServeOneGetOrHeadPerConnection() {
+        assertEquals("/a", http.get("/a?b=%zz").body());
+        assertEquals("/a", http.get("http://localhost/a").body());
+        assertEquals("/a", http.exchange(RawHttp.request("/a").repeat(1000)).body());
+        RawHttp.Reply head = http.exchange("HEAD /abc HTTP/1.0\r\n\r\n");
+        assertEquals("", head.body());
+        assertTrue(head.head().contains("Content-Length: 4"), head.head());
+    }
+
+    @Test
+    void shouldRejectOtherRequests() {
+        String huge = "x".repeat(1 << 20);
+        assertEquals(
+                405,
+                http.exchange("POST / HTTP/1.1\r\nContent-Length: 9999999\r\n\r\n" + huge)
+                        .status());
+        assertEquals(431, http.exchange("GET / HTTP/1.1\r\nCookie: " + huge).status());
+        assertEquals(414, http.get("/" + huge).status());
+        assertEquals(400, http.exchange("this is no request\r\n\r\n").status());
+    }
+
+    @Test
+    void shouldReplyToAClientThatHasClosedItsOutput() throws IOException {
+        Socket socket = open(RawHttp.request("/large"));
+        socket.shutdownOutput();
+        assertEquals(LARGE_BYTES, RawHttp.read(socket).body().length());
+    }
+
+    @Test
+    void shouldCloseIdleConnectionsFirst() throws Exception {
+        Socket scrape = open(RawHttp.request("/late"));
+        assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+        Socket oldest = open("");
+        for (int i = 0; i < HttpConnections.CONNECTIONS_MAX; i++) {
+            open("GET / HTTP/1.1\r\nHo");
+        }
+
+        assertEquals(200, http.get("/").status());
+        assertEquals(-1, oldest.getInputStream().read());
+        late.complete(HttpReply.of(200, "text/plain", "done"));
+        assertEquals("done", RawHttp.read(scrape).body());
+    }
+
+    @Test
+    void shouldServeWhileAllConnectionsWaitForReplies() throws Exception {
+        for (int i = 0; i < HttpConnections.CONNECTIONS_MAX; i++) {
+            open(RawHttp.request("/late"));
+            assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+        }
+
+        assertEquals(200, http.get("/").status());
+        assertEquals(-1, sockets.get(0).getInputStream().read());
+    }
+
+    @Test
+    void shouldCloseTheOldestSlowReaderAtTheMemoryLimit() throws IOException {
+        for (int i = 0; i < 6; i++) {
+            assertEquals('H', open(RawHttp.request("/large")).getInputStream().read());
+        }
+
+        assertEquals(200, http.get("/").status());
+        assertTrue(RawHttp.read(sockets.get(0)).body().length() < LARGE_BYTES);
+        assertEquals(LARGE_BYTES, RawHttp.read(sockets.get(1)).body().length());
+    }
+
+    @Test
+    void shouldCloseConnectionsOnStopAndAtTheTimeout() throws Exception {
+        Socket waiting = open(RawHttp.request("/late"));
+        assertTrue(lateRequests.tryAcquire(30, TimeUnit.SECONDS));
+        server.stop();
+        assertEquals(-1, waiting.getInputStream().read());
+
+        stop();
+        start(Duration.ofMillis(10));
+        assertEquals(-1, open("").getInputStream().read());
+    }
+}
