@@ -50,8 +50,7 @@ public final class Broker implements AutoCloseable {
                 SystemSeams.nanoClock(),
                 SystemSeams.epochClock());
         this.port = port;
-        this.clients = new EmbeddedClients(
-                config, port, lifecycle.lanes(), lifecycle.security().tls());
+        this.clients = new EmbeddedClients(config, port, lifecycle.lanes(), lifecycle.security());
     }
 
     /**
@@ -125,6 +124,9 @@ public final class Broker implements AutoCloseable {
                     version(),
                     broker.address(),
                     config.dataDirectory());
+            lifecycle
+                    .security()
+                    .warnIfExposed(lifecycle.lanes().get(0).address().join());
             return broker;
         } catch (RuntimeException | Error thrown) {
             BrokerStartException failed = thrown instanceof BrokerStartException explained

@@ -6,7 +6,8 @@ import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneProxy;
 import io.tidemark.security.SecurityConfig;
-import io.tidemark.security.internal.TlsEngines;
+import io.tidemark.security.internal.BrokerSecurity;
+import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.transport.local.LocalTransport;
@@ -18,15 +19,15 @@ final class EmbeddedClients {
     private final BrokerConfig broker;
     private final int port;
     private final List<LaneProxy> proxies;
-    private final TlsEngines brokerTls;
+    private final TransportFactory brokerNetwork;
     private final List<TidemarkClient> clients = new ArrayList<>();
     private boolean closed;
 
-    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes, TlsEngines brokerTls) {
+    EmbeddedClients(BrokerConfig broker, int port, List<LaneAgent> lanes, BrokerSecurity security) {
         this.broker = broker;
         this.port = port;
         this.proxies = lanes.stream().map(LaneAgent::proxy).toList();
-        this.brokerTls = brokerTls;
+        this.brokerNetwork = SystemSeams.withLogin(NettyTransport.factory(security.tls()), broker, security);
     }
 
     synchronized Client open(ClientConfig config) {
@@ -35,8 +36,9 @@ final class EmbeddedClients {
                     "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
         }
         clients.removeIf(TidemarkClient::hasStopped);
-        TransportFactory network = NettyTransport.factory(
-                config.security().equals(SecurityConfig.none()) ? brokerTls : TlsEngines.ofClient(config.security()));
+        TransportFactory network = config.security().equals(SecurityConfig.none())
+                ? brokerNetwork
+                : LoginTransport.ofClient(config.security(), SystemSeams.nanoClock());
         TransportFactory transports =
                 name -> new LocalTransport(network.open(name), broker.advertisedHost(), port, proxies);
         TidemarkClient client = TidemarkClient.embedded(broker.advertisedHost(), port, config, transports);

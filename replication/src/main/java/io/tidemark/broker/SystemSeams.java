@@ -6,10 +6,13 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.security.internal.BrokerSecurity;
+import io.tidemark.security.internal.LoginSource;
 import io.tidemark.transport.ConnectionQuota;
 import io.tidemark.transport.InboundLimits;
+import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.NettyTransport;
 import io.tidemark.transport.RequestMemory;
+import io.tidemark.transport.TransportFactory;
 import java.security.SecureRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -57,11 +60,21 @@ final class SystemSeams {
                 nanoClock(),
                 epochClock(),
                 random(),
-                NettyTransport.factory(inboundLimits(config), security.tls()),
+                withLogin(NettyTransport.factory(inboundLimits(config), security.tls()), config, security),
                 LogStore::open,
                 LaneLimits.defaults(),
                 FetchConfig.defaults(),
                 security);
+    }
+
+    /** Makes outbound connections log in as the broker, if it has a login. */
+    static TransportFactory withLogin(TransportFactory network, BrokerConfig config, BrokerSecurity security) {
+        LoginSource login = security.login();
+        return LoginTransport.around(
+                network,
+                login == null ? null : login::current,
+                nanoClock(),
+                new ConnectionWarnings(config.brokerId(), nanoClock()));
     }
 
     /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */

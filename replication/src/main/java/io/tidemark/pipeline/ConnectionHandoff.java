@@ -1,7 +1,6 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.transport.Connection;
-import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.PartitionLanes;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -16,7 +15,7 @@ public final class ConnectionHandoff {
     private final AtomicReferenceArray<@Nullable Endpoint> endpoints;
 
     /** A running lane. The acceptor is called on that lane's thread. */
-    record Endpoint(Transport transport, Function<Connection, ConnectionHandler> acceptor) {}
+    record Endpoint(Transport transport, Function<Connection, InboundConnection> acceptor) {}
 
     public ConnectionHandoff(int lanes) {
         if (lanes < 1 || lanes > PartitionLanes.LANES_MAX) {

@@ -3,6 +3,8 @@ package io.tidemark.pipeline;
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.Pausable;
 import io.tidemark.fetch.Requester;
+import io.tidemark.security.Principal;
+import io.tidemark.security.internal.ScramServer;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -27,6 +29,8 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     private final Lane lane;
     private final Connection connection;
     private final int pendingMax;
+    private Principal principal = Principal.ANONYMOUS;
+    private @Nullable ScramServer login;
     private @Nullable Role role;
     private int broker = -1;
     private long incarnation = -1;
@@ -47,6 +51,27 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     @Override
     public Connection connection() {
         return connection;
+    }
+
+    /** Returns the user who logged in, else the certificate's subject, else anonymous. Final after the Hello. */
+    Principal principal() {
+        return principal;
+    }
+
+    InboundConnection authenticatedAs(Principal value) {
+        principal = value;
+        login = null;
+        return this;
+    }
+
+    /** Returns the login that has started, until the Hello. */
+    @Nullable
+    ScramServer login() {
+        return login;
+    }
+
+    void login(ScramServer value) {
+        login = value;
     }
 
     /** Returns null before the handshake. */

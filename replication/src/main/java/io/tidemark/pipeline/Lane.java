@@ -105,7 +105,7 @@ final class Lane implements ReplicaSink {
     /** Starts accepting connections. Only lane 0 binds a socket; the others return port 0. */
     InetSocketAddress listen() {
         LaneConfig config = context.config();
-        context.handoff().open(config.lane(), new ConnectionHandoff.Endpoint(transport, this::accept));
+        context.handoff().open(config.lane(), new ConnectionHandoff.Endpoint(transport.unwrap(), this::accept));
         return config.lane() == 0
                 ? transport.listen(config.host(), config.port(), this::accept)
                 : InetSocketAddress.createUnresolved(config.host(), 0);

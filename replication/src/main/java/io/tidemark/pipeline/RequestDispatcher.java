@@ -5,6 +5,7 @@ import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.partition.Replica;
+import io.tidemark.security.Principal;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -22,6 +23,7 @@ import io.tidemark.wire.sbe.FetchRequestDecoder;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
 import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
+import io.tidemark.wire.sbe.LoginRequestDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
@@ -44,6 +46,7 @@ final class RequestDispatcher {
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
     private final GroupService groups;
+    private final Authentication authentication;
 
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
@@ -61,6 +64,7 @@ final class RequestDispatcher {
         this.partitions = partitions;
         this.fetches = fetches;
         this.groups = groups;
+        this.authentication = new Authentication(context.security());
     }
 
     void onRegistered(Replica newSelf, String newClusterId) {
@@ -77,6 +81,10 @@ final class RequestDispatcher {
     void onFrame(InboundConnection source, Frame frame, ReplicationEvent event) {
         Role role = source.role();
         int template = frame.templateId();
+        if (role == null && template == LoginRequestDecoder.TEMPLATE_ID) {
+            authentication.onLogin(source, frame);
+            return;
+        }
         if (role == null) {
             if (template != HelloDecoder.TEMPLATE_ID) {
                 throw new WireFormatException(
@@ -126,17 +134,24 @@ final class RequestDispatcher {
             throw new WireFormatException(
                     "invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
         }
+        String unauthenticated = authentication.identify(source);
+        if (unauthenticated != null) {
+            replyToHello(source, ErrorCode.AUTHENTICATION_FAILED, unauthenticated);
+            return;
+        }
         ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
         if (endpoint != null && laneIndex != context.config().lane() && version == FrameDescriptor.PROTOCOL_VERSION) {
-            source.connection().handOver(frame, endpoint.transport(), endpoint.acceptor());
+            Principal principal = source.principal();
+            source.connection()
+                    .handOver(
+                            frame,
+                            endpoint.transport(),
+                            moved -> endpoint.acceptor().apply(moved).authenticatedAs(principal));
             return;
         }
         ErrorCode code = ErrorCode.NONE;
         String message = "";
-        if (source.connection().violatesTlsRequirement()) {
-            code = ErrorCode.AUTHENTICATION_FAILED;
-            message = "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location";
-        } else if (version != FrameDescriptor.PROTOCOL_VERSION) {
+        if (version != FrameDescriptor.PROTOCOL_VERSION) {
             code = ErrorCode.UNSUPPORTED_VERSION;
             message = "protocolVersion=" + version + ", expected=" + FrameDescriptor.PROTOCOL_VERSION;
         } else if (self == null && role != Role.CLIENT) {
@@ -158,6 +173,21 @@ final class RequestDispatcher {
             code = ErrorCode.BACK_PRESSURE;
             message = "too many client connections; close clients, or raise max.connections or max.connections.per.ip";
         }
+        replyToHello(source, code, message);
+        if (code != ErrorCode.NONE) {
+            return;
+        }
+        FetchSession session = role == Role.FOLLOWER ? fetches.open(source.connection(), broker, incarnation) : null;
+        source.onHandshake(role, broker, incarnation, session);
+        if (session != null && incarnation > 0) {
+            // A newer incarnation proves that the earlier process is dead.
+            event.type = EventType.PEER_DEAD;
+            event.replica = new Replica(broker, incarnation - 1);
+        }
+    }
+
+    /** Even a rejection names this incarnation, because a probe takes any other as evidence of a death. */
+    private void replyToHello(InboundConnection source, ErrorCode code, String message) {
         Replica known = self;
         writer.helloReply()
                 .code(code.code())
@@ -169,14 +199,6 @@ final class RequestDispatcher {
         source.send(writer.buffer(), 0, writer.length());
         if (code != ErrorCode.NONE) {
             source.closeAfterReply();
-            return;
-        }
-        FetchSession session = role == Role.FOLLOWER ? fetches.open(source.connection(), broker, incarnation) : null;
-        source.onHandshake(role, broker, incarnation, session);
-        if (session != null && incarnation > 0) {
-            // A newer incarnation proves that the earlier process is dead.
-            event.type = EventType.PEER_DEAD;
-            event.replica = new Replica(broker, incarnation - 1);
         }
     }
 

@@ -88,7 +88,9 @@ public final class SecurityConfig {
     /** Returns how outgoing connections are protected. */
     public SecurityProtocol protocol() {
         boolean hasTls = values.keySet().stream().anyMatch(key -> key.startsWith("ssl."));
-        return SecuritySetting.PROTOCOL.get(values).orElse(hasTls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT);
+        SecurityProtocol withLogin = hasTls ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+        SecurityProtocol withoutLogin = hasTls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
+        return SecuritySetting.PROTOCOL.get(values).orElse(username().isPresent() ? withLogin : withoutLogin);
     }
 
     /** Returns whether a broker with a key store also accepts plaintext. */
@@ -156,12 +158,55 @@ public final class SecurityConfig {
         return SecuritySetting.CIPHER_SUITES.get(values).orElse(List.of());
     }
 
+    /** Returns the user that outgoing connections log in as. */
+    public Optional<String> username() {
+        return SecuritySetting.USERNAME
+                .get(values)
+                .or(() -> SecuritySetting.JAAS.get(values).map(JaasConfig::username));
+    }
+
+    /** Returns the password of {@link #username}. */
+    public Optional<Secret> password() {
+        return SecuritySetting.PASSWORD
+                .get(values)
+                .or(() -> SecuritySetting.JAAS.get(values).map(JaasConfig::password));
+    }
+
+    /** Returns the file with the users who may log in to a broker. */
+    public Optional<Path> credentialsFile() {
+        return SecuritySetting.CREDENTIALS_FILE.get(values);
+    }
+
+    /** Returns whether a broker accepts peers that have neither a login nor a client certificate. */
+    public boolean allowAnonymous() {
+        return SecuritySetting.ALLOW_ANONYMOUS
+                .get(values)
+                .orElse(credentialsFile().isEmpty());
+    }
+
     /** Returns how often the configured files are checked for changes. */
     public Duration reloadInterval() {
         return SecuritySetting.RELOAD_INTERVAL.get(values).orElse(Duration.ofSeconds(1));
     }
 
+    private void checkLogin(List<String> problems) {
+        requires(SecuritySetting.USERNAME, SecuritySetting.PASSWORD, problems);
+        requires(SecuritySetting.PASSWORD, SecuritySetting.USERNAME, problems);
+        requires(SecuritySetting.ENABLED_MECHANISMS, SecuritySetting.CREDENTIALS_FILE, problems);
+        if (SecuritySetting.JAAS.get(values).isPresent()
+                && SecuritySetting.USERNAME.get(values).isPresent()) {
+            problems.add("sasl.jaas.config and sasl.username are both set; remove one");
+        }
+        boolean wantsLogin = protocol().usesSasl()
+                || (SecuritySetting.MECHANISM.get(values).isPresent()
+                        && credentialsFile().isEmpty());
+        if (wantsLogin && username().isEmpty()) {
+            problems.add("SASL needs sasl.username and a password, or sasl.jaas.config");
+        }
+    }
+
     private void check(List<String> problems) {
+        checkLogin(problems);
         requires(SecuritySetting.KEY_STORE_PASSWORD, SecuritySetting.KEY_STORE, problems);
         requires(SecuritySetting.KEY_FILE, SecuritySetting.KEY_STORE, problems);
         requires(SecuritySetting.KEY_PASSWORD, SecuritySetting.KEY_STORE, problems);
@@ -208,7 +253,8 @@ public final class SecurityConfig {
         }
 
         /**
-         * Sets how outgoing connections are protected. Default: TLS if any TLS setting is present. Key: {@code
+         * Sets how outgoing connections are protected. Default: TLS if any TLS setting is present, and a login if
+         * there is a user. Key: {@code
          * security.protocol} or {@code security.inter.broker.protocol}.
          */
         public Builder protocol(SecurityProtocol value) {
@@ -304,6 +350,28 @@ public final class SecurityConfig {
          */
         public Builder cipherSuites(List<String> value) {
             return set(SecuritySetting.CIPHER_SUITES, List.copyOf(value));
+        }
+
+        /**
+         * Sets the user that outgoing connections log in as, with SCRAM-SHA-256. Keys: {@code sasl.username} and
+         * {@code sasl.password}, or {@code sasl.jaas.config}.
+         */
+        public Builder login(String username, Secret password) {
+            values.remove(SecuritySetting.JAAS.key());
+            return set(SecuritySetting.USERNAME, username).set(SecuritySetting.PASSWORD, password);
+        }
+
+        /** Sets a broker's {@link ScramCredentialsFile}, which enables logins. Key: {@code sasl.credentials.file}. */
+        public Builder credentialsFile(Path value) {
+            return set(SecuritySetting.CREDENTIALS_FILE, value);
+        }
+
+        /**
+         * Sets whether a broker accepts peers that have neither a login nor a client certificate. Default: only if it
+         * has no credentials file. Key: {@code security.allow.anonymous}.
+         */
+        public Builder allowAnonymous(boolean value) {
+            return set(SecuritySetting.ALLOW_ANONYMOUS, value);
         }
 
         /**

@@ -2,6 +2,7 @@ package io.tidemark.security;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.security.internal.Scram;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -43,6 +44,15 @@ record SecuritySetting<T>(String key) {
             of("ssl.endpoint.identification.algorithm", SecuritySetting::isHttps);
     static final SecuritySetting<List<String>> TLS_VERSIONS = of("ssl.enabled.protocols", SecuritySetting::list);
     static final SecuritySetting<List<String>> CIPHER_SUITES = of("ssl.cipher.suites", SecuritySetting::list);
+    static final SecuritySetting<String> USERNAME = of("sasl.username", text -> text);
+    static final SecuritySetting<Secret> PASSWORD = secret("sasl.password");
+    static final SecuritySetting<JaasConfig> JAAS =
+            of("sasl.jaas.config", text -> JaasConfig.parse(secretValue(text).reveal(), SecuritySetting::secretValue));
+    static final SecuritySetting<String> MECHANISM = of("sasl.mechanism", SecuritySetting::mechanism)
+            .or("sasl.mechanism.inter.broker.protocol", SecuritySetting::mechanism);
+    static final SecuritySetting<String> ENABLED_MECHANISMS = of("sasl.enabled.mechanisms", SecuritySetting::mechanism);
+    static final SecuritySetting<Path> CREDENTIALS_FILE = of("sasl.credentials.file", SecuritySetting::path);
+    static final SecuritySetting<Boolean> ALLOW_ANONYMOUS = of("security.allow.anonymous", SecuritySetting::bool);
     static final SecuritySetting<Duration> RELOAD_INTERVAL = of("security.reload.interval.ms", SecuritySetting::millis);
 
     /** The function throws IllegalArgumentException with a message that follows the key and quotes no secret. */
@@ -79,6 +89,11 @@ record SecuritySetting<T>(String key) {
         }
         require(!text.isEmpty(), "must not be empty");
         return Secret.of(text);
+    }
+
+    private static String mechanism(String text) {
+        require(text.equalsIgnoreCase(Scram.MECHANISM), "must be " + Scram.MECHANISM + ": value=" + text);
+        return Scram.MECHANISM;
     }
 
     private static Path path(String text) {

@@ -61,6 +61,14 @@ public interface Connection {
         return true;
     }
 
+    /** Returns whether the peer is a client embedded in this broker. */
+    default boolean isInProcess() {
+        return false;
+    }
+
+    /** Reports a problem with an accepted connection to the broker's log. The details follow the peer's address. */
+    default void report(ConnectionProblem problem, String details) {}
+
     /** Writes the buffered frames to the socket. */
     void flush();
 

@@ -11,6 +11,10 @@ public enum ConnectionProblem {
     TLS_NOT_ENABLED("rejected a TLS connection, because this broker has no ssl.keystore.location"),
     INBOUND_TLS_FAILED("TLS failed on an accepted connection"),
     OUTBOUND_TLS_FAILED("TLS failed on a connection to another broker"),
+    LOGIN_FAILED("closed a connection after a failed login"),
+    NOT_AUTHENTICATED("rejected a connection without a login or a client certificate"),
+    OUTBOUND_LOGIN_FAILED(
+            "cannot log in to another broker; check sasl.username, its password and the credentials files"),
     MALFORMED_REQUEST("closed a connection after a malformed request"),
     REQUEST_TIMEOUT("closed a connection that did not finish sending a request"),
     MEMORY_TIMEOUT("closed a connection that waited too long for memory; consider raising queued.max.request.bytes"),

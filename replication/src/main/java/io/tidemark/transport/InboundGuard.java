@@ -134,7 +134,7 @@ final class InboundGuard {
         }
     }
 
-    private void report(ConnectionProblem problem, String details) {
+    void report(ConnectionProblem problem, String details) {
         limits.problems().onProblem(problem, "peer=" + connection.remoteAddress() + details);
     }
 }

@@ -161,6 +161,13 @@ final class NettyConnection implements Connection, FrameSink {
         return true;
     }
 
+    @Override
+    public void report(ConnectionProblem problem, String details) {
+        if (guard != null) {
+            guard.report(problem, details);
+        }
+    }
+
     /** Charges the buffered bytes to the memory budget, and pauses or resumes reading accordingly. */
     void updateMemory() {
         if (guard != null) {

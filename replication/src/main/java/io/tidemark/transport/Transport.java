@@ -47,6 +47,11 @@ public interface Transport extends AutoCloseable {
      */
     Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler);
 
+    /** Returns the transport that owns the connections: this one, unless it decorates another. Any thread. */
+    default Transport unwrap() {
+        return this;
+    }
+
     /**
      * Closes the listeners and all connections, calling {@link ConnectionHandler#onClosed} of each with no cause, and
      * releases descriptors and memory. Idempotent.

@@ -17,6 +17,8 @@ import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.InitProducerIdReplyDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
+import io.tidemark.wire.sbe.LoginReplyDecoder;
+import io.tidemark.wire.sbe.LoginRequestDecoder;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
 import io.tidemark.wire.sbe.MetadataReplyDecoder;
 import io.tidemark.wire.sbe.MetadataRequestDecoder;
@@ -67,6 +69,8 @@ public final class MessageReader {
     private final ConditionalProduceRequestDecoder conditionalProduceRequest = new ConditionalProduceRequestDecoder();
     private final WitnessRequestDecoder witnessRequest = new WitnessRequestDecoder();
     private final WitnessReplyDecoder witnessReply = new WitnessReplyDecoder();
+    private final LoginRequestDecoder loginRequest = new LoginRequestDecoder();
+    private final LoginReplyDecoder loginReply = new LoginReplyDecoder();
 
     public HelloDecoder hello(DirectBuffer buffer, int index, int length) {
         MessageShape.check(HelloDecoder.TEMPLATE_ID, buffer, index, length);
@@ -201,5 +205,15 @@ public final class MessageReader {
     public DeleteRecordsReplyDecoder deleteRecordsReply(DirectBuffer buffer, int index, int length) {
         MessageShape.check(DeleteRecordsReplyDecoder.TEMPLATE_ID, buffer, index, length);
         return deleteRecordsReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public LoginReplyDecoder loginReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(LoginReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return loginReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public LoginRequestDecoder loginRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(LoginRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return loginRequest.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

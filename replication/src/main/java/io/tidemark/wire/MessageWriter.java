@@ -17,6 +17,8 @@ import io.tidemark.wire.sbe.HelloEncoder;
 import io.tidemark.wire.sbe.HelloReplyEncoder;
 import io.tidemark.wire.sbe.InitProducerIdReplyEncoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestEncoder;
+import io.tidemark.wire.sbe.LoginReplyEncoder;
+import io.tidemark.wire.sbe.LoginRequestEncoder;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import io.tidemark.wire.sbe.MetadataReplyEncoder;
 import io.tidemark.wire.sbe.MetadataRequestEncoder;
@@ -69,6 +71,8 @@ public final class MessageWriter {
     private final ConditionalProduceRequestEncoder conditionalProduceRequest = new ConditionalProduceRequestEncoder();
     private final WitnessRequestEncoder witnessRequest = new WitnessRequestEncoder();
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
+    private final LoginRequestEncoder loginRequest = new LoginRequestEncoder();
+    private final LoginReplyEncoder loginReply = new LoginReplyEncoder();
     private MessageEncoderFlyweight current = hello;
 
     /** Returns the buffer, always the same instance, with the current message at index 0. */
@@ -223,5 +227,15 @@ public final class MessageWriter {
     public DeleteRecordsReplyEncoder deleteRecordsReply() {
         current = deleteRecordsReply;
         return deleteRecordsReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public LoginReplyEncoder loginReply() {
+        current = loginReply;
+        return loginReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public LoginRequestEncoder loginRequest() {
+        current = loginRequest;
+        return loginRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

@@ -89,6 +89,8 @@ public final class Schema {
         message(1, shape("ConditionalProduceRequest", 48));
         message(1, shape("DeleteRecordsRequest", 36));
         message(1, shape("DeleteRecordsReply", 26).data("message"));
+        message(1, shape("LoginRequest", 8).data("mechanism", "token"));
+        message(1, shape("LoginReply", 10).data("token", "message"));
     }
 
     /** Returns whether a peer with this schema version knows the message. */

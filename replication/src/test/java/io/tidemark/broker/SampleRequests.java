@@ -92,6 +92,8 @@ final class SampleRequests {
                 .partition(0)
                 .beforeOffset(0);
         all.add(written(Role.CLIENT));
+        writer.loginRequest().correlationId(1).mechanism("SCRAM-SHA-256").putToken(new byte[8], 0, 8);
+        all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
         writer.initProducerIdRequest().correlationId(1).previousProducerId(7).previousEpoch((short) 0);
         all.add(written(Role.CLIENT));

@@ -157,6 +157,8 @@ class WireFuzzTest {
         for (Sample sample : samples.all()) {
             messages.put(FrameDescriptor.templateId(new UnsafeBuffer(sample.header()), 0), sample.header());
             send(Until.REPLIED, samples.hello(sample.role()).frame(), sample.frame());
+            // A login is valid only before the Hello.
+            send(Until.CLOSED, sample.frame());
         }
         messages.putAll(target.replies);
         Map<Integer, Method> decoders = new TreeMap<>();

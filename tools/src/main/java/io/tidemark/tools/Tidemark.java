@@ -18,6 +18,7 @@ import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
 import io.tidemark.tools.soak.SoakCommand;
 import io.tidemark.tools.system.Terminal;
+import io.tidemark.tools.user.UserCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.logging.Level;
@@ -75,6 +76,7 @@ public final class Tidemark implements Runnable {
                 .addSubcommand(TopicCommand.create(terminal))
                 .addSubcommand(GroupCommand.create(terminal))
                 .addSubcommand(ClusterCommand.create(terminal))
+                .addSubcommand(UserCommand.create(terminal))
                 .addSubcommand(new ProduceCommand(terminal))
                 .addSubcommand(new ConsumeCommand(terminal))
                 .addSubcommand(LogCommand.create(terminal))

@@ -1,6 +1,8 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthenticationException;
 import io.tidemark.text.LogText;
+import io.tidemark.transport.AuthenticationFailure;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
@@ -67,6 +69,7 @@ final class BrokerConnection implements ConnectionHandler {
     private boolean dirty;
     private boolean silent;
     private String lastFailure = "not tried yet";
+    private @Nullable AuthenticationException authenticationFailure;
 
     /** {@code connectTimeoutNs} covers both connecting and the handshake. */
     BrokerConnection(
@@ -97,6 +100,7 @@ final class BrokerConnection implements ConnectionHandler {
         nowNs = now;
         if (state == State.IDLE && (!paused || Deadlines.passed(now, retryAtNs))) {
             state = State.CONNECTING;
+            authenticationFailure = null;
             retryAtNs = Deadlines.after(now, connectTimeoutNs);
             connection = transport.connect(address.host(), address.port(), connectTimeoutNs, this);
         }
@@ -110,6 +114,17 @@ final class BrokerConnection implements ConnectionHandler {
 
     boolean isReady() {
         return state == State.READY;
+    }
+
+    /** Returns whether an attempt to connect has more than half of its time left. */
+    boolean mayBeReadySoon(long now) {
+        return state == State.CONNECTING && Deadlines.left(now, retryAtNs) > connectTimeoutNs / 2;
+    }
+
+    /** Returns the failure during the backoff that follows a failed authentication, and null at other times. */
+    @Nullable
+    AuthenticationException authenticationFailure(long now) {
+        return Deadlines.passed(now, retryAtNs) ? null : authenticationFailure;
     }
 
     /** Whether the last attempt to connect, or the last connection, failed. */
@@ -254,6 +269,12 @@ final class BrokerConnection implements ConnectionHandler {
         }
     }
 
+    private void failAuthentication(String reason) {
+        pauseNs = PAUSE_MAX_NS;
+        drop(reason);
+        authenticationFailure = new AuthenticationException(reason);
+    }
+
     private void lost(String reason) {
         connection = null;
         state = State.IDLE;
@@ -314,6 +335,12 @@ final class BrokerConnection implements ConnectionHandler {
         }
         final HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.AUTHENTICATION_FAILED) {
+            reply.skipClusterId();
+            failAuthentication("the broker rejected the connection: address=" + address + ", cause="
+                    + LogText.escape(reply.message()));
+            return;
+        }
         // The broker's own check is not enough: a fenced broker accepts every client.
         final String rejection = cluster.check(address, reply.clusterId());
         if (code != ErrorCode.NONE && (code != ErrorCode.WRONG_CLUSTER || rejection == null)) {
@@ -345,7 +372,10 @@ final class BrokerConnection implements ConnectionHandler {
 
     @Override
     public void onClosed(Connection closed, @Nullable Throwable cause) {
-        if (closed == connection) {
+        if (closed == connection && cause instanceof AuthenticationFailure) {
+            connection = null;
+            failAuthentication(String.valueOf(cause.getMessage()));
+        } else if (closed == connection) {
             if (cause instanceof WireFormatException && !lastFailure.equals(cause.getMessage())) {
                 LOG.warn(
                         "closed a connection after a malformed reply: address={}, cause={}",

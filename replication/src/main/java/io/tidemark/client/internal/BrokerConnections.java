@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthenticationException;
 import io.tidemark.transport.Transport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -91,6 +92,29 @@ final class BrokerConnections {
             }
         }
         return ready;
+    }
+
+    /**
+     * Returns the authentication failure that blocks a request, or null. A request without a target can go to any
+     * broker, so it is blocked only if no other broker accepts the client.
+     */
+    @Nullable
+    AuthenticationException authenticationFailure(@Nullable BrokerConnection target, long nowNs) {
+        if (target != null) {
+            return target.authenticationFailure(nowNs);
+        }
+        AuthenticationException failure = null;
+        boolean undecided = false;
+        for (BrokerConnection connection : connections.values()) {
+            if (connection.lane() == 0) {
+                if (connection.isReady()) {
+                    return null;
+                }
+                undecided |= connection.mayBeReadySoon(nowNs);
+                failure = failure == null ? connection.authenticationFailure(nowNs) : failure;
+            }
+        }
+        return undecided ? null : failure;
     }
 
     /** If the bootstrap list mixes clusters, its order should select the cluster, not a race of handshakes. */

@@ -138,10 +138,18 @@ abstract class Call<T> implements ReplyHandler {
             final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);
             send(connection, correlationId, writer, deadlineNs);
+        } else {
+            onNotReady(connection, connections.authenticationFailure(connection, nowNs));
+        }
+        return false;
+    }
+
+    private void onNotReady(@Nullable BrokerConnection connection, @Nullable TidemarkException rejection) {
+        if (rejection != null) {
+            fail(outcomeUnknown ? rejection.withUnknownOutcome() : rejection);
         } else if (connection != null) {
             lastFailure = connection.address() + ": " + connection.lastFailure();
         }
-        return false;
     }
 
     @Override

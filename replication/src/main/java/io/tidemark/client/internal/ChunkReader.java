@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
@@ -91,6 +92,9 @@ final class ChunkReader {
             assignment.seek(partition, AssignedPartition.startOf(policy));
         } else if (resets && failure instanceof RecordsLostException lost) {
             assignment.seek(partition, lost.fromOffset());
+        } else if (failure instanceof AuthenticationException) {
+            // The fetcher reports it again for as long as it lasts.
+            throw failure;
         } else {
             partition.failure(failure);
             failed.add(partition);

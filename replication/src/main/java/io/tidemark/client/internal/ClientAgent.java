@@ -178,7 +178,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             idleNs = Math.min(idleNs, consumers.get(i).idleNs());
         }
         consumers.removeIf(ClientConsumer::hasEnded);
-        topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
+        tickTopicWaits(current, nowNs);
         current.calls.tick(current.metadata.view(), nowNs);
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);
@@ -194,6 +194,16 @@ final class ClientAgent implements Agent, IdleStrategy {
         final boolean busy = current.calls.isBusy() || !topicWaits.isEmpty();
         parkNs = Math.min(idleNs, busy ? PARK_BUSY_NS : PARK_IDLE_NS);
         return work;
+    }
+
+    private void tickTopicWaits(Context current, long nowNs) {
+        topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
+        final TidemarkException rejection =
+                topicWaits.isEmpty() ? null : current.connections.authenticationFailure(null, nowNs);
+        if (rejection != null) {
+            topicWaits.forEach(wait -> wait.result().completeExceptionally(rejection));
+            topicWaits.clear();
+        }
     }
 
     private void closeProducers(BrokerConnections connections) {

@@ -39,6 +39,7 @@ final class Fetcher {
     private static final String NO_REPLY = "no reply";
     private static final long STALLED_NS = 5_000_000_000L;
     private static final long WARN_NS = 10_000_000_000L;
+    private static final long REJECTION_INTERVAL_NS = 1_000_000_000L;
     private static final long WAIT_MAX_NS = 60_000_000_000L;
     private static final long RETRY_PAUSE_NS = 20_000_000L;
     private static final long LEASE_IDLE_NS = 1_000_000_000L;
@@ -60,6 +61,7 @@ final class Fetcher {
     private long detachAtNs;
     private long warnAtNs;
     private String lastFailure = NO_REPLY;
+    private long reportRejectionAtNs;
     private long idleNs = FOREVER_NS;
 
     Fetcher(ConsumerConfig config, ClientAgent.Context context, ChunkQueue chunks) {
@@ -68,6 +70,7 @@ final class Fetcher {
         this.chunks = chunks;
         this.detachAtNs = context.clock().nanoTime();
         this.warnAtNs = detachAtNs;
+        this.reportRejectionAtNs = detachAtNs;
         this.maxWaitNs = Math.max(0, Math.min(WAIT_MAX_NS, TimeUnit.NANOSECONDS.convert(config.fetchMaxWait())));
     }
 
@@ -165,6 +168,7 @@ final class Fetcher {
         }
         if (connection == null || topicId == null || !connection.readyOrConnect(nowNs)) {
             lastFailure = connection == null ? "no leader" : connection.lastFailure();
+            reportRejection(partition, context.connections().authenticationFailure(connection, nowNs));
             context.metadata().refresh();
             return false;
         }
@@ -204,6 +208,16 @@ final class Fetcher {
                 new Request(partition, partition.fetchGeneration(), resolve));
         partition.fetchBegun();
         return true;
+    }
+
+    /** Makes one poll throw. The partition keeps trying, because the broker's credentials may be corrected. */
+    private void reportRejection(AssignedPartition partition, @Nullable TidemarkException failure) {
+        if (failure != null
+                && Deadlines.passed(nowNs, reportRejectionAtNs)
+                && partition.chunks().compareAndSet(0, 1)) {
+            reportRejectionAtNs = Deadlines.after(nowNs, REJECTION_INTERVAL_NS);
+            chunks.add(FetchedChunk.failed(partition, failure));
+        }
     }
 
     /** Stops the partition and returns false if it has no position in the current topic. */

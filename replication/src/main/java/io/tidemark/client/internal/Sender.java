@@ -129,7 +129,7 @@ final class Sender {
         for (int i = active.size() - 1; i >= 0; i--) {
             final PartitionQueue queue = active.get(i);
             if (timers) {
-                work += expire(queue);
+                work += expire(queue) + failUnauthenticated(queue);
             }
             work += send(queue) + complete(queue);
             if (queue.unlist()) {
@@ -296,6 +296,31 @@ final class Sender {
             }
         } while (expired != null);
         return work;
+    }
+
+    /** Fails the waiting batches if their leader rejects the client, which retrying would not change. */
+    private int failUnauthenticated(PartitionQueue queue) {
+        final BrokerConnection leader =
+                queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
+        final TidemarkException failure = connections.authenticationFailure(leader, nowNs);
+        if (failure == null) {
+            return 0;
+        }
+        final ArrayDeque<ProducerBatch> window = queue.window();
+        while (window.size() < PartitionQueue.WINDOW_MAX) {
+            final ProducerBatch next = queue.takeExpired(nowNs, true);
+            if (next == null) {
+                break;
+            }
+            window.addLast(next);
+        }
+        for (ProducerBatch batch : window) {
+            if (batch.state() == ProducerBatch.State.TO_SEND) {
+                batch.fail(batch.maybeStored() ? failure.withUnknownOutcome() : failure);
+                gap(batch);
+            }
+        }
+        return complete(queue);
     }
 
     private static boolean isOutcomeUnknown(ProducerBatch batch) {

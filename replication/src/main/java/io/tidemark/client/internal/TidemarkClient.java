@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.Admin;
+import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
@@ -11,8 +12,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.metrics.Metric;
-import io.tidemark.security.internal.TlsEngines;
-import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.TransportFactory;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ public final class TidemarkClient implements Client {
         final TidemarkClient client = connect(
                 BrokerAddresses.of(target, config),
                 config,
-                NettyTransport.factory(TlsEngines.ofClient(config.security())),
+                LoginTransport.ofClient(config.security(), SYSTEM_CLOCKS.nanoClock()),
                 SYSTEM_CLOCKS);
         if (target.contains("://")) {
             client.agent.discoverWith(
@@ -108,7 +108,9 @@ public final class TidemarkClient implements Client {
         try {
             return agent.ask(new MetadataCall(Set.of(), 0, deadlineNs));
         } catch (TidemarkException e) {
-            if (e instanceof ClientClosedException || e.getCause() instanceof InterruptedException) {
+            if (e instanceof ClientClosedException
+                    || e instanceof AuthenticationException
+                    || e.getCause() instanceof InterruptedException) {
                 throw e;
             }
             final String failures = agent.inspect(() -> context.connections().failures());

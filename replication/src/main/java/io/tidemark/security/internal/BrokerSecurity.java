@@ -2,17 +2,33 @@ package io.tidemark.security.internal;
 
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What a broker has loaded from its {@link SecurityConfig}. Thread-safe; only opening and reloading block. */
 public final class BrokerSecurity {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerSecurity.class);
+
     private final SecurityConfig config;
     private final TlsEngines tls;
+    private final @Nullable ReloadingUsers users;
+    private final @Nullable LoginSource login;
 
     private BrokerSecurity(SecurityConfig config) {
         this.config = config;
         this.tls = TlsEngines.ofBroker(config);
+        this.users = config.credentialsFile().map(ReloadingUsers::new).orElse(null);
+        this.login = config.protocol().usesSasl() ? new LoginSource(config) : null;
+        if (users != null && login != null && !login.current().prepareFor(users.current())) {
+            throw new IllegalArgumentException(
+                    "the broker's own user and password are not in its credentials file: user="
+                            + login.current().user() + ", file="
+                            + config.credentialsFile().orElseThrow() + "; correct them, or run 'tidemark user add'");
+        }
     }
 
     public static BrokerSecurity none() {
@@ -45,7 +61,15 @@ public final class BrokerSecurity {
             problems.add(
                     "ssl.client.auth needs ssl.truststore.location, or any public authority could issue identities");
         }
+        if (config.username().isPresent() && config.credentialsFile().isEmpty()) {
+            problems.add("a broker needs sasl.credentials.file to use logins");
+        }
         return problems;
+    }
+
+    /** Returns whether the broker presents a login or a certificate to brokers with the same settings. */
+    public boolean hasIdentity() {
+        return login != null || (config.protocol().usesTls() && config.clientAuth() != ClientAuth.NONE);
     }
 
     public SecurityConfig config() {
@@ -56,8 +80,43 @@ public final class BrokerSecurity {
         return tls;
     }
 
+    /** Returns the login for connections to brokers, or null if they use none. */
+    public @Nullable LoginSource login() {
+        return login;
+    }
+
+    /** Starts the server side of a login. */
+    public ScramServer newLogin() throws ScramException {
+        if (users == null) {
+            throw new ScramException("the broker accepts no logins, because it has no sasl.credentials.file");
+        }
+        return new ScramServer(users.current());
+    }
+
+    /** Returns whether a peer can connect with neither a login nor a client certificate. */
+    public boolean admitsAnonymous() {
+        return config.allowAnonymous() && (config.clientAuth() != ClientAuth.REQUIRED || config.allowPlaintext());
+    }
+
+    /** Logs a warning if other hosts can use a bound address without authenticating. */
+    public void warnIfExposed(InetSocketAddress bound) {
+        if (admitsAnonymous() && !bound.getAddress().isLoopbackAddress()) {
+            LOG.warn(
+                    "the broker listens beyond loopback and does not require authentication: host={}, port={};"
+                            + " require it with sasl.credentials.file or ssl.client.auth (see docs/SECURITY.md)",
+                    bound.getHostString(),
+                    bound.getPort());
+        }
+    }
+
     /** Picks up changed files. An unusable file causes a warning and changes nothing. */
     public void reload() {
         tls.reload();
+        if (users != null) {
+            users.reload();
+            if (login != null) {
+                login.reload().prepareFor(users.current());
+            }
+        }
     }
 }

@@ -73,4 +73,9 @@ abstract class LocalConnection implements Connection {
     public final void handOver(Frame frame, Transport target, Function<Connection, ConnectionHandler> acceptor) {
         throw new IllegalStateException("an in-process connection is opened on the lane that its Hello names");
     }
+
+    @Override
+    public boolean isInProcess() {
+        return true;
+    }
 }

@@ -10,11 +10,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.slf4j.LoggerFactory;
 
 /** Collects the warnings and errors that one class logs, each with the message of its exception. */
-final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final Logger logger;
 
-    CapturedLog(Class<?> source) {
+    public CapturedLog(Class<?> source) {
         logger = (Logger) LoggerFactory.getLogger(source);
         logger.setLevel(Level.WARN);
         start();
@@ -35,7 +35,7 @@ final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoClose
         } while (!line.contains(text));
     }
 
-    List<String> remaining() {
+    public List<String> remaining() {
         return List.copyOf(lines);
     }
 

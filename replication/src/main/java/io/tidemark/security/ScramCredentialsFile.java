@@ -1,0 +1,113 @@
+package io.tidemark.security;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.security.internal.ScramUsers;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+/**
+ * Edits the users in a broker's {@code sasl.credentials.file}. The file holds salted hashes, not passwords. Running
+ * brokers reload it; connections that have already logged in stay open.
+ *
+ * <p>A change replaces the file atomically and leaves it readable only by its owner. Threads and processes may edit it
+ * concurrently. All methods throw {@link IllegalArgumentException} if the file is malformed, and leave it unchanged.
+ */
+public final class ScramCredentialsFile {
+
+    /** A file lock excludes only other processes. */
+    private static final Object EDIT_LOCK = new Object();
+
+    private final Path file;
+
+    private ScramCredentialsFile(Path file) {
+        this.file = file;
+    }
+
+    /** Returns an editor for a file, which need not exist yet. */
+    public static ScramCredentialsFile at(Path file) {
+        return new ScramCredentialsFile(file.toAbsolutePath());
+    }
+
+    /**
+     * Adds a user or changes the password, and creates the file if necessary.
+     *
+     * @return whether the user is new
+     * @throws IllegalArgumentException if the name is invalid or the password is empty
+     */
+    public boolean put(String user, char[] password) throws IOException {
+        ScramUsers.check(user, password);
+        return !edit(users -> users.textWith(user, password)).contains(user);
+    }
+
+    /** Removes a user, and returns whether it existed. */
+    public boolean remove(String user) throws IOException {
+        return users().contains(user) && edit(users -> users.textWithout(user)).contains(user);
+    }
+
+    /** Returns the user names in ascending order. */
+    public List<String> users() throws IOException {
+        return read().names();
+    }
+
+    private ScramUsers read() throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new IllegalArgumentException("the credentials file is not a regular file: file=" + file);
+        }
+        String text = TypedText.decode(Files.readAllBytes(file));
+        return new ScramUsers(file, text.isBlank() ? ScramUsers.initialText() : text);
+    }
+
+    private ScramUsers readOrCreate() throws IOException {
+        return Files.exists(file) ? read() : new ScramUsers(file, ScramUsers.initialText());
+    }
+
+    /** Returns the users before the change. */
+    private List<String> edit(Function<ScramUsers, String> change) throws IOException {
+        // Reject a wrong path before a lock file is created next to it.
+        readOrCreate();
+        Path target = Files.exists(file) ? file.toRealPath() : file;
+        synchronized (EDIT_LOCK) {
+            try (FileChannel lock =
+                    FileChannel.open(target.resolveSibling(target.getFileName() + ".lock"), CREATE, WRITE)) {
+                lock.lock();
+                ScramUsers before = readOrCreate();
+                replace(target, change.apply(before));
+                return before.names();
+            }
+        }
+    }
+
+    private static void replace(Path target, String text) throws IOException {
+        Path directory = Objects.requireNonNull(target.getParent());
+        boolean isPosix =
+                directory.getFileSystem().supportedFileAttributeViews().contains("posix");
+        // On POSIX systems, temporary files are created with mode 600.
+        Path temporary = Files.createTempFile(directory, ".tidemark-", ".tmp");
+        try {
+            Files.writeString(temporary, text, WRITE, SYNC);
+            if (isPosix && Files.exists(target)) {
+                // After an edit by root, the broker must still be able to read the file.
+                Files.setOwner(temporary, Files.getOwner(target));
+            }
+            Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+        if (isPosix) {
+            try (FileChannel channel = FileChannel.open(directory, READ)) {
+                channel.force(true);
+            }
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.tidemark.security;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ScramCredentialsFileTest {
+    private static final char[] PASSWORD = "open-sesame".toCharArray();
+
+    private final Path path;
+    private final ScramCredentialsFile file;
+
+    ScramCredentialsFileTest(@TempDir Path directory) {
+        path = directory.resolve("users");
+        file = ScramCredentialsFile.at(path);
+    }
+
+    @Test
+    void shouldAddReplaceAndRemoveUsersInAPrivateFile() throws IOException {
+        assertTrue(file.put("zoë", PASSWORD));
+        assertTrue(file.put("app", PASSWORD));
+        assertFalse(file.put("app", PASSWORD));
+        assertEquals(List.of("app", "zoë"), file.users());
+        assertTrue(file.remove("zoë"));
+        assertFalse(file.remove("zoë"));
+        assertEquals(List.of("app"), file.users());
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
+        assertFalse(Files.readString(path).contains("open-sesame"));
+    }
+
+    @Test
+    void shouldKeepCommentsAndLinksOfAFileEditedOnWindows() throws IOException {
+        file.put("a", PASSWORD);
+        Files.writeString(path, "\uFEFF" + Files.readString(path).replace("\n", " \r\n") + "\r\n# billing");
+        Path link = Files.createSymbolicLink(path.resolveSibling("link"), path);
+        ScramCredentialsFile.at(link).put("b", PASSWORD);
+        assertEquals(List.of("a", "b"), file.users());
+        assertTrue(Files.readAllLines(path).contains("# billing"));
+    }
+
+    @Test
+    void shouldNameABadLineWithoutItsContentAndChangeNothing() throws IOException {
+        file.put("open-sesame", PASSWORD);
+        String valid = Files.readString(path);
+        String entry = Files.readAllLines(path).get(2);
+        for (String line : List.of("app=open-sesame", "app open-sesame", entry, "x" + entry.substring(0, 90))) {
+            Files.writeString(path, valid + line);
+            String message = assertThrows(IllegalArgumentException.class, () -> file.put("b", PASSWORD))
+                    .toString();
+            assertTrue(message.contains("file=" + path + ", line=4"), message);
+            assertFalse(message.contains("sesame"), message);
+            assertEquals(valid + line, Files.readString(path));
+        }
+    }
+
+    @Test
+    void shouldRejectInvalidNamesAndPasswords() {
+        for (String name : List.of("", "a b", "a\nb", "#a", "*", "a;b", "ANONYMOUS", "x".repeat(129))) {
+            assertThrows(IllegalArgumentException.class, () -> file.put(name, PASSWORD), name);
+        }
+        assertThrows(IllegalArgumentException.class, () -> file.put("a", new char[0]));
+        assertThrows(IllegalArgumentException.class, () -> file.put("a", new char[] {Character.MIN_SURROGATE}));
+        assertFalse(Files.exists(path));
+    }
+
+    @Test
+    void shouldKeepConcurrentChanges() throws Exception {
+        List<String> names = List.of("a", "b", "c", "d");
+        List<FutureTask<Boolean>> edits = names.stream()
+                .map(name ->
+                        new FutureTask<>(() -> ScramCredentialsFile.at(path).put(name, PASSWORD)))
+                .toList();
+        edits.forEach(edit -> new Thread(edit).start());
+        for (FutureTask<Boolean> edit : edits) {
+            assertTrue(edit.get());
+        }
+        assertEquals(names, file.users());
+    }
+}

@@ -1,0 +1,83 @@
+package io.tidemark.tools.user;
+
+import io.tidemark.security.ScramCredentialsFile;
+import io.tidemark.tools.cli.JsonText;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Terminal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code tidemark user} command group. */
+@Command(name = "user", description = "Adds, removes and lists the users in a broker's credentials file.")
+public final class UserCommand {
+
+    private final Terminal terminal;
+
+    private UserCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    public static CommandLine create(Terminal terminal) {
+        return new CommandLine(new UserCommand(terminal));
+    }
+
+    @Command(name = "add", description = "Adds a user or changes a password. Creates the file if necessary.")
+    void add(
+            @Parameters(paramLabel = "NAME", description = "The user name.") String user,
+            @Mixin FileOption file,
+            @Option(
+                            names = "--password-file",
+                            paramLabel = "FILE",
+                            description =
+                                    "A file with the password (default: ask on the terminal, or read standard input).")
+                    @Nullable
+                    Path passwordFile)
+            throws IOException {
+        char[] password = PasswordInput.read(terminal, passwordFile);
+        try {
+            boolean isNew = ScramCredentialsFile.at(file.path).put(user, password);
+            terminal.out().println((isNew ? "added user " : "changed the password of user ") + user);
+        } finally {
+            Arrays.fill(password, '\0');
+        }
+    }
+
+    @Command(name = "remove", description = "Removes a user. Connections that have already logged in stay open.")
+    void remove(@Parameters(paramLabel = "NAME", description = "The user name.") String user, @Mixin FileOption file)
+            throws IOException {
+        if (!ScramCredentialsFile.at(file.path).remove(user)) {
+            throw new CommandFailure(
+                    "no such user: user=" + user + ", file=" + file.path + "; see 'tidemark user list'");
+        }
+        terminal.out().println("removed user " + user);
+    }
+
+    @Command(name = "list", description = "Lists the user names.")
+    void list(@Mixin FileOption file, @Option(names = "--json", description = "Print a JSON array.") boolean json)
+            throws IOException {
+        List<String> users = ScramCredentialsFile.at(file.path).users();
+        if (json) {
+            JsonText.print(terminal.out(), out -> out.writeArray(users.toArray(String[]::new), 0, users.size()));
+        } else {
+            users.forEach(terminal.out()::println);
+        }
+    }
+
+    /** The option that all subcommands share. */
+    static final class FileOption {
+        @Option(
+                names = "--file",
+                required = true,
+                paramLabel = "FILE",
+                description = "The broker's sasl.credentials.file.")
+        private Path path = Path.of("");
+    }
+}
