@@ -50,9 +50,9 @@ public record LogStoreConfig(
         Duration scrubInterval,
         long cleanerMemoryBytes,
         int activeWritersMax) {
-    /** The reserve follows from the size of the disk. */
+    /** The value of {@code reserveBytes} that selects 5% of the disk, at most 1 GiB. */
     public static final long RESERVE_BY_DISK = -1;
-    /** Maximum number of kept mappings. */
+    /** The upper limit of {@code mappingsMax}, {@code writersMax} and {@code activeWritersMax}. */
     public static final int MAPPINGS_MAX = 60_000;
 
     private static final long RESERVE_MAX = 1L << 30;
@@ -226,7 +226,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Sets the maximum number of bytes in all logs together.
+         * Sets the maximum total size of all open logs.
          *
          * @param bytes see {@link LogStoreConfig}
          * @return this
@@ -237,7 +237,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Sets the free space that logs do not use.
+         * Sets the disk space to keep free.
          *
          * @param bytes see {@link LogStoreConfig}
          * @return this
@@ -248,7 +248,7 @@ public record LogStoreConfig(
         }
 
         /**
-         * Sets the time in which all closed segments are checked again.
+         * Sets the period in which all closed segments are checked for corruption.
          *
          * @param interval see {@link LogStoreConfig}
          * @return this

@@ -60,7 +60,7 @@ final class CrashCheck {
             } else {
                 checkKept(script, log, first, what);
             }
-            // The next branch must not meet what was cut.
+            // Truncated records must not reappear after a new append.
             TestBatches.append(log, EPOCHS, "after");
             log.truncateTo(log.logEndOffset() - 1);
             log.releaseOwnership();

@@ -169,7 +169,7 @@ final class CrashScript {
         inFlight = List.of();
     }
 
-    /** Cuts the log so that it ends with a line. */
+    /** Truncates the log after the given line. */
     void truncateAfter(int size) {
         final List<String> kept = new ArrayList<>(lines.subList(0, size));
         truncatingTo = kept;

@@ -132,7 +132,7 @@ class CrashTest {
         script.maintain();
     }
 
-    // D-01, D-04: a batch that was being written when the process died is cut, whichever way it took into the file.
+    // D-01, D-04: a batch that was being written when the process died is truncated, on either write path.
     @Test
     void shouldRecoverFromACrashAtEveryStepWithBatchesOfAllSizes() {
         final LogConfig config = LogConfig.builder()

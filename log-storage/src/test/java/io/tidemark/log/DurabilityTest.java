@@ -189,7 +189,7 @@ class DurabilityTest {
         }
     }
 
-    /** A thread that appends one record, and notes how that ended. */
+    /** A thread that appends one record, and stores the outcome. */
     private static Thread startAppender(Log log, int i, Queue<String> outcomes) {
         final Thread thread = new Thread(() -> {
             try {

@@ -253,7 +253,7 @@ class FaultTest {
         }
     }
 
-    /** What was deleted without a note does not come back. */
+    /** Records deleted before the log start was persisted do not reappear. */
     private void checkAfterPowerFailure(FaultyFileSystem fileSystem, Path data, Log log) throws IOException {
         final Path power = directory.resolve("power");
         fileSystem.writeDurableImage(data, power);

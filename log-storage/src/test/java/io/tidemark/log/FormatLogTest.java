@@ -36,7 +36,7 @@ class FormatLogTest {
             .retentionAge(LogConfig.FOREVER)
             .build();
     private static final String NAME = CrashScript.PARTITION.toString();
-    private static final int DAMAGES = 400;
+    private static final int CORRUPTIONS = 400;
 
     /** What may be wrong with one segment, or behind it. */
     private enum Corruption {
@@ -162,9 +162,9 @@ class FormatLogTest {
         final Random random = new Random(seed);
         final Map<Corruption, Integer> rejected = new EnumMap<>(Corruption.class);
         final Map<Corruption, Integer> read = new EnumMap<>(Corruption.class);
-        for (int i = 0; i < DAMAGES; i++) {
+        for (int i = 0; i < CORRUPTIONS; i++) {
             final Corruption corruption = Corruption.values()[i % Corruption.values().length];
-            final Path data = directory.resolve("damaged-" + i);
+            final Path data = directory.resolve("corrupt-" + i);
             Directories.copy(closed, data);
             final List<Path> segments = segments(data);
             final int number = random.nextInt(segments.size() - 1);
@@ -175,7 +175,7 @@ class FormatLogTest {
                     data.resolve("recovery-point-offset-checkpoint"), "0\n1\norders 3 " + recoveryPoint + "\n");
             apply(corruption, segments, number, random);
             final String boot = random.nextBoolean() ? "boot-1" : "boot-2";
-            final String what = "seed=" + seed + ", i=" + i + ", damage=" + corruption + ", segment=" + number
+            final String what = "seed=" + seed + ", i=" + i + ", corruption=" + corruption + ", segment=" + number
                     + ", recoveryPoint=" + recoveryPoint + ", " + boot;
             final FormatLog found = readIfGood(data, boot);
             assertEquals(openIfGood(data, boot), found, what);

@@ -31,7 +31,7 @@ import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 /** Opens Kafka's full log on a partition directory, and formats one line per record from either side. */
 final class KafkaLogs implements AutoCloseable {
-    /** Name of the file in which Kafka notes where logs begin. */
+    /** The name of Kafka's checkpoint of log start offsets. */
     static final String LOG_STARTS = "log-start-offset-checkpoint";
 
     private static final org.apache.kafka.common.TopicPartition NOTED =

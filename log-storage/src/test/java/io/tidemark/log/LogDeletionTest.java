@@ -283,7 +283,7 @@ class LogDeletionTest {
         return hasCrashed;
     }
 
-    // CP-05, D-04: what was noted about the old log is not believed of the new one of its name, also after a crash.
+    // CP-05, D-04: a deleted log's checkpoints do not apply to a new log of that name, even after a crash.
     @Test
     void shouldNotTrustTheOldLogsMarksAboutANewOne() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();

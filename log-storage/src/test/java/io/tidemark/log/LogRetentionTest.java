@@ -253,7 +253,7 @@ class LogRetentionTest {
                 Files.readString(root.resolve("log-start-offset-checkpoint")).replace("0\n1\norders 0 30\n", "0\n0\n"));
     }
 
-    // ST-05: a log that lost everything behind its noted start is emptied there, with all that belongs to it.
+    // ST-05: a log that ends below its checkpointed start offset restarts empty at that offset.
     @Test
     void shouldEmptyALogThatEndsBeforeItsStart() throws IOException {
         try (LogStore store = open()) {
@@ -297,7 +297,7 @@ class LogRetentionTest {
         }
     }
 
-    // D-10: a log start that Kafka noted outlives the first run of ours, in which nothing was deleted.
+    // D-10: a start offset checkpointed by Kafka survives a first run that deletes nothing.
     @Test
     void shouldKeepALogStartThatCameFromKafka() throws IOException {
         try (LogStore store = open()) {

@@ -198,7 +198,7 @@ class LogStoreTest {
 
     // RP-16: where the log ends, its high watermark ends; what is appended later is not committed because of it.
     @Test
-    void shouldNoteNoHighWatermarkBeyondTheEndOfALog() {
+    void shouldCheckpointNoHighWatermarkBeyondTheLogEnd() {
         try (LogStore store = open()) {
             final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
             for (int i = 0; i < 5; i++) {

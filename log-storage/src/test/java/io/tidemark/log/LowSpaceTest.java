@@ -20,7 +20,7 @@ class LowSpaceTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
     private static final long RESERVE = 1_000_000;
-    /** The file system of the tests looks at whole files when it forces them. */
+    /** The fake file system reads the whole file on each fsync. */
     private static final LogConfig SMALL =
             LogConfig.builder().segmentBytes(1 << 20).build();
 
@@ -52,7 +52,7 @@ class LowSpaceTest {
     }
 
     // The reserve is not touched; the error says how much there is; reads, flushes and deletions go on; appends resume
-    // without a gap once there is space, without anybody doing anything.
+    // without a gap once there is space, with no operator action.
     @Test
     void shouldRejectAppendsBeforeTheDiskIsFullAndRecoverByItself() {
         try (LogStore store = open(RESERVE)) {

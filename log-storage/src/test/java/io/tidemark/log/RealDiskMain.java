@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 
-/** What {@link RealDiskTest} runs in JVMs of their own. Writes what it sees, and "done" when all is as it should be. */
+/** The child process of {@link RealDiskTest}. Prints its observations, then "done" on success. */
 final class RealDiskMain {
     private static final int VALUE_BYTES = 900;
     private static final UUID TOPIC = new UUID(5, 5);
@@ -161,7 +161,7 @@ final class RealDiskMain {
     }
 
     private static void cutUnderThreads(Path data, LogConfig config) throws Exception {
-        try (LogStore store = hurriedStore(data, 1024)) {
+        try (LogStore store = fastClockStore(data, 1024)) {
             final Log log = store.openLog(new TopicPartition("log", 0), TOPIC, config);
             for (int i = 0; i < 2500; i++) {
                 append(log);
@@ -176,7 +176,7 @@ final class RealDiskMain {
                 store.maintain();
                 log.flush();
             }));
-            await("all is read by everybody", () -> rounds.get() > 20 && store.scrubbedBytes() > log.sizeBytes());
+            await("every reader to finish a pass", () -> rounds.get() > 20 && store.scrubbedBytes() > log.sizeBytes());
             cut(first);
             for (final Thread thread : threads) {
                 thread.join();
@@ -206,7 +206,7 @@ final class RealDiskMain {
     }
 
     /** A store for which a minute is over in a millisecond, so that it checks its closed segments all the time. */
-    private static LogStore hurriedStore(Path data, int mappingsMax) {
+    private static LogStore fastClockStore(Path data, int mappingsMax) {
         final long startNs = System.nanoTime();
         return LogStore.open(
                 data,
@@ -220,9 +220,9 @@ final class RealDiskMain {
     }
 
     /** Recovery detects missing flushed data, and gaps before later records of a killed process. */
-    private static void cutBetweenCalls(Path data, LogConfig config, boolean isNoted) throws IOException {
+    private static void cutBetweenCalls(Path data, LogConfig config, boolean isFlushed) throws IOException {
         try (Log first = Log.open(data, config)) {
-            for (int i = 0; isNoted && i < 2500; i++) {
+            for (int i = 0; isFlushed && i < 2500; i++) {
                 append(first);
             }
         }
@@ -350,7 +350,7 @@ final class RealDiskMain {
     // ST-17: leases are held while each log's owner truncates, deletes and closes it, with concurrent readers and
     // maintenance.
     private static void unmapUnderReaders(Path directory, long seed, int rounds) throws Exception {
-        try (LogStore store = hurriedStore(directory.resolve("data"), 3)) {
+        try (LogStore store = fastClockStore(directory.resolve("data"), 3)) {
             final AtomicReferenceArray<Log> logs = new AtomicReferenceArray<>(OWNERS);
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final AtomicBoolean isOver = new AtomicBoolean();
@@ -374,7 +374,7 @@ final class RealDiskMain {
             }
             store.maintain();
             require(store.scrubbedBytes() > 0, "the scrubber took no part");
-            require(store.pendingRemovals() == 0, "folders left: " + store.pendingRemovals());
+            require(store.pendingRemovals() == 0, "directories left: " + store.pendingRemovals());
         }
         require(ownMappings(directory).isEmpty(), "mappings left: " + ownMappings(directory));
     }
@@ -476,7 +476,7 @@ final class RealDiskMain {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(4096).batchBytesMax(2048).build();
         final Path data = directory.resolve("data");
-        try (LogStore store = hurriedStore(data, 1024)) {
+        try (LogStore store = fastClockStore(data, 1024)) {
             final List<WeakReference<Log>> logs = new ArrayList<>();
             logs.add(cycle(store, config, 0));
             final int descriptors = descriptors();
@@ -489,7 +489,7 @@ final class RealDiskMain {
             require(descriptors() <= descriptors + 5, "descriptors before=" + descriptors + ", after=" + descriptors());
             require(ownMappings(directory).isEmpty(), "mappings left: " + ownMappings(directory));
             require(Thread.activeCount() <= threads, "threads=" + Thread.activeCount());
-            // The store's own state notes how its clock went, which is hurried here: up to 1000 entries.
+            // The store persists up to 1000 entries of clock history, and this clock runs fast.
             require(bytesIn(data) <= bytes + 32 * 1024, "bytes before=" + bytes + ", after=" + bytesIn(data));
             System.gc();
             logs.removeIf(log -> log.refersTo(null));
@@ -523,7 +523,7 @@ final class RealDiskMain {
             }
         }
         store.maintain();
-        require(store.pendingRemovals() == 0, "folders left: " + store.pendingRemovals());
+        require(store.pendingRemovals() == 0, "directories left: " + store.pendingRemovals());
         log.close();
         log.close();
         return new WeakReference<>(log);
@@ -551,7 +551,7 @@ final class RealDiskMain {
         }
     }
 
-    // Writes for ever, and tells how far it is, until it is killed.
+    // Appends and prints the log end offset until it is killed.
     private static void load(Path directory, long seed) {
         final SplittableRandom random = new SplittableRandom(seed);
         final Log log = Log.open(directory, loadConfig());

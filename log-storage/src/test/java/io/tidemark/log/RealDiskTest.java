@@ -14,24 +14,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only a real disk and a real process show; each in a JVM of its own, which must not crash. */
+/** Tests on a real file system, each in a child JVM that must not crash. */
 class RealDiskTest {
     private static final String SEED = "tidemark.disk.seed";
-    /** How many logs come and go; ST-19 wants 2000. */
+    /** The number of logs to create and delete; ST-19 calls for 2000. */
     private static final String CYCLES = "tidemark.disk.cycles";
-    /** How often each log comes and goes under its readers; ST-17 wants five minutes of it. */
+    /** Life cycles of each log during reads; ST-17 calls for five minutes of them. */
     private static final String ROUNDS = "tidemark.disk.rounds";
 
     private final long seed = Long.getLong(SEED, 20_261_201L);
 
     // What is tested is the page cache; a disk behind it would only take time.
     @TempDir(factory = MemoryDisk.class)
-    Path folder;
+    Path root;
 
     private ForkedJvm start(String what, Path directory, String... more) throws IOException {
         final List<String> arguments = new ArrayList<>(List.of(what, directory.toString()));
         arguments.addAll(List.of(more));
-        return ForkedJvm.start(folder, RealDiskMain.class, arguments);
+        return ForkedJvm.start(root, RealDiskMain.class, arguments);
     }
 
     /** Mounts a 12 MiB disk on a directory, visible only to the command that follows these arguments. */
@@ -54,8 +54,8 @@ class RealDiskTest {
     // ST-16: a full disk rejects appends with an exception, reads continue, and appends resume once there is space.
     @Test
     void shouldSurviveAFullDisk() throws IOException, InterruptedException {
-        final Path mount = Files.createDirectory(folder.resolve("small"));
-        // Linux lets every user mount something for himself, unless that was switched off; then it needs root.
+        final Path mount = Files.createDirectory(root.resolve("small"));
+        // Mounting needs root only if user namespaces are disabled.
         List<String> before = onSmallDisk(mount, "unshare", "--map-root-user", "--mount");
         if (!problemOf(with(before, "true")).isEmpty()) {
             before = onSmallDisk(mount, "unshare", "--mount");
@@ -66,7 +66,7 @@ class RealDiskTest {
                     + rejected + "); run the tests as root to have it");
         }
         assumeTrue(rejected.isEmpty(), "mounting a tmpfs is not permitted: " + rejected);
-        try (ForkedJvm jvm = ForkedJvm.start(before, folder, RealDiskMain.class, List.of("full", mount.toString()))) {
+        try (ForkedJvm jvm = ForkedJvm.start(before, root, RealDiskMain.class, List.of("full", mount.toString()))) {
             final String text = jvm.awaitSuccess();
             assertTrue(text.contains("refused at offset="), text);
             assertTrue(text.contains("no space left"), text);
@@ -80,23 +80,23 @@ class RealDiskTest {
         return words;
     }
 
-    // ST-16 where nothing can be mounted: the system refuses to make files longer than 600 KiB.
+    // ST-16 where nothing can be mounted: the file size is limited to 600 KiB.
     @Test
     void shouldSurviveALimitOnFiles() throws IOException, InterruptedException {
         final List<String> limited = List.of("bash", "-c", "ulimit -f 600; exec \"$0\" \"$@\"");
         try (ForkedJvm jvm =
-                ForkedJvm.start(limited, folder, RealDiskMain.class, List.of("limit", folder.toString()))) {
+                ForkedJvm.start(limited, root, RealDiskMain.class, List.of("limit", root.toString()))) {
             final String text = jvm.awaitSuccess();
             assertTrue(text.contains("refused at offset="), text);
             assertTrue(text.endsWith("done\n"), text);
         }
     }
 
-    // D-12, D-04: readers, scrubber and appender of a file that somebody cut get an exception that names the log, and
-    // the next start finds the damage or the earlier end.
+    // D-12, D-04: after an external truncation, readers, scrubber and appender get an exception that names the log,
+    // and the next open detects the corruption or the shorter log.
     @Test
-    void shouldSurviveFilesThatAreCutFromOutside() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("cut", folder)) {
+    void shouldSurviveExternalTruncation() throws IOException, InterruptedException {
+        try (ForkedJvm jvm = start("cut", root)) {
             final String text = jvm.awaitSuccess();
             for (final String who : List.of(
                     "running reader",
@@ -119,24 +119,23 @@ class RealDiskTest {
     void shouldKeepLeasedBytesWhateverHappensToTheLog() throws IOException, InterruptedException {
         final String rounds = System.getProperty(ROUNDS, "10");
         System.err.println("seed=" + seed + "; replay with -D" + SEED + "=" + seed + " -D" + ROUNDS + "=" + rounds);
-        try (ForkedJvm jvm = start("unmap", folder, Long.toString(seed), rounds)) {
+        try (ForkedJvm jvm = start("unmap", root, Long.toString(seed), rounds)) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }
 
-    // D-12: a log is closed while the threads that share it append, or its only owner: they are told, and the process
-    // lives.
+    // D-12: closing a shared or owned log during appends fails those appends without crashing the JVM.
     @Test
     void shouldCloseALogThatThreadsAppendTo() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("close", folder)) {
+        try (ForkedJvm jvm = start("close", root)) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }
 
-    // ST-18, ST-19, D-12: descriptors, mappings, threads, memory and disk space of deleted logs are given back.
+    // ST-18, ST-19, D-12: descriptors, mappings, threads, memory and disk space of deleted logs are released.
     @Test
-    void shouldGiveBackDescriptorsAndMappings() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("leak", folder, Integer.toString(Integer.getInteger(CYCLES, 500)))) {
+    void shouldReleaseDescriptorsAndMappings() throws IOException, InterruptedException {
+        try (ForkedJvm jvm = start("leak", root, Integer.toString(Integer.getInteger(CYCLES, 500)))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }
@@ -146,7 +145,7 @@ class RealDiskTest {
     void shouldLoseNothingWhenKilledUnderLoad() throws IOException, InterruptedException {
         System.err.println("seed=" + seed + "; replay with -D" + SEED + "=" + seed);
         final SplittableRandom random = new SplittableRandom(seed);
-        final Path data = folder.resolve("data");
+        final Path data = root.resolve("data");
         for (int round = 0; round < 3; round++) {
             final long least = loadUntilKilled(data, random);
             try (Log log = Log.open(data, RealDiskMain.loadConfig())) {

@@ -25,7 +25,7 @@ class LeaderSelectorTest {
     private static final PartitionState ALL_IN_SYNC = state(A, List.of(A, B, C), List.of());
 
     @Test
-    void shouldChangeNothingWhileLeaderLives() {
+    void shouldChangeNothingWhileTheLeaderIsAlive() {
         assertTrue(select(ALL_IN_SYNC, broker(1, 10, 10)).isEmpty());
         assertTrue(select(ALL_IN_SYNC, broker(1, 10, 10), broker(2, 21, 21)).isEmpty());
         assertTrue(select(ALL_IN_SYNC, leaving(broker(1, 10, 10)), broker(2, 20, 20))

@@ -127,8 +127,7 @@ class ProtocolDocumentTest {
         }
     }
 
-    // Whatever number a run can end with, or a mutant is found by, has its row; and the judges that rows name are
-    // there.
+    // Every invariant that a run or a mutant can report has a row, and the checkers that rows name exist.
     @Test
     void shouldExplainEachInvariant() throws IOException {
         String text = Files.readString(ROOT.resolve("docs/INVARIANTS.md"));

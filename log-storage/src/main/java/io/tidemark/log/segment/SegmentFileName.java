@@ -16,7 +16,7 @@ public final class SegmentFileName {
     public static final String SUMMARY = ".summary";
     /** The producer state before the offset, which need not be that of a segment. */
     public static final String SNAPSHOT = ".snapshot";
-    /** Where a segment ends whose dead tail has not been cut yet. */
+    /** Marks the end of a segment whose file has not been truncated yet. */
     public static final String TRUNCATED = ".truncated";
     /** Appended to the name of a file that will be deleted. */
     public static final String DELETED = ".deleted";

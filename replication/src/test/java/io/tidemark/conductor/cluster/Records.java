@@ -80,7 +80,7 @@ public final class Records {
         return cluster.entry(MetadataKeys.partitionState(TOPIC.name(), P0)).orElseThrow();
     }
 
-    /** Registers a broker for as long as the store lives, with its counter; gives what a watch would see. */
+    /** Registers a broker and its counter permanently, and returns what a watch would see. */
     public static KnownBroker register(VirtualCluster cluster, BrokerRegistration broker) {
         TxnResult result = cluster.commit(Txn.builder()
                 .create(

@@ -84,7 +84,7 @@ class TopicRemovalTest {
         }
     }
 
-    // The controller lives on, and only its write is lost or delayed: the topic is deleted all the same, once.
+    // The controller's write is lost or delayed: the topic is deleted exactly once.
     @Test
     void shouldDeleteTheTopicDespiteLostOrDelayedWrites() {
         for (Fault fault : Fault.values()) {

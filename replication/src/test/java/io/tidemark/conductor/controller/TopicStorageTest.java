@@ -78,7 +78,7 @@ class TopicStorageTest {
         });
     }
 
-    // The controller lives on, and only its write is lost or delayed: the topic is created all the same, once.
+    // The controller's write is lost or delayed: the topic is created exactly once.
     @Test
     void shouldCreateTheTopicDespiteLostOrDelayedWrites() {
         forEachFault((fault, nth) -> {
