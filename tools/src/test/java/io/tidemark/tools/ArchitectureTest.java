@@ -1,5 +1,9 @@
 package io.tidemark.tools;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import io.tidemark.log.io.internal.LockFile;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -22,14 +26,13 @@ final class ArchitectureTest {
     static final ArchRule NO_PACKAGE_CYCLES =
             slices().matching("io.tidemark.(**)").should().beFreeOfCycles();
 
-    // The verifier shares only the file format with the broker.
+    // The verifier shares only the file format and the directory lock with the broker.
     @ArchTest
     static final ArchRule VERIFY_USES_ONLY_THE_JDK = classes()
             .that()
             .resideInAPackage(VERIFY)
             .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage("java..", "org.jspecify..", VERIFY);
+            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY).or(equivalentTo(LockFile.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
@@ -43,15 +46,13 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule TOOLS_USE_PUBLIC_PACKAGES = noClasses()
             .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(
-                    "io.tidemark.log.*..",
+            .dependOnClassesThat(resideInAnyPackage("io.tidemark.log.*..",
                     "io.tidemark.pipeline..",
                     "io.tidemark.fetch..",
                     "io.tidemark.conductor..",
                     "io.tidemark.transport..",
                     "io.tidemark.wire..",
-                    "io.netty..");
+                    "io.netty..").and(not(equivalentTo(LockFile.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()

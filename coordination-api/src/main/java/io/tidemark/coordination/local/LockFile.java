@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>POSIX releases a process's lock when it closes any descriptor of the file. The file is therefore opened only under
  * a guard: a shared lock on one byte of its directory. The JDK rejects overlapping locks by inode for the whole JVM,
- * whatever the path or class loader. The classes of this name in log-storage and tools
- * share no code with this one and must choose the same byte.
+ * whatever the path or class loader. log-storage, which does not depend on this module, has a copy that must choose the
+ * same byte.
  */
 final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;

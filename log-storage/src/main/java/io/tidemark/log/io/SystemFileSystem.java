@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.io.internal.LockFile;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.tidemark.tools.verify;
 
+import io.tidemark.log.io.internal.LockFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -120,7 +121,7 @@ public final class DirectoryCheck {
 
     private static void requireUnused(Path file) throws IOException {
         if (Files.exists(file)) {
-            try (LockFile lock = LockFile.tryLock(file)) {
+            try (LockFile lock = LockFile.tryLockShared(file)) {
                 if (lock == null) {
                     throw new DirectoryInUseException(file);
                 }

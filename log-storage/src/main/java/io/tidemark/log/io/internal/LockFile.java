@@ -1,4 +1,4 @@
-package io.tidemark.tools.verify;
+package io.tidemark.log.io.internal;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -10,25 +10,34 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shared lock on a file, taken without disturbing another holder in this JVM.
+ * A lock on a file, taken without disturbing another holder in this JVM.
  *
  * <p>POSIX releases a process's lock when it closes any descriptor of the file. The file is therefore opened only under
  * a guard: a shared lock on one byte of its directory. The JDK rejects overlapping locks by inode for the whole JVM,
- * whatever the path or class loader. The classes of this name in log-storage and coordination-api
- * share no code with this one and must choose the same byte.
+ * whatever the path or class loader. coordination-api, which does not depend on this module, has a copy that must
+ * choose the same byte.
  */
-final class LockFile implements Closeable {
+public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;
 
     private LockFile() {}
 
-    /** Returns the lock, or null if this or another process holds it. */
-    static @Nullable LockFile tryLock(Path file) throws IOException {
+    /** Returns an exclusive lock, or null if this or another process holds a lock. Creates a missing file. */
+    public static @Nullable LockFile tryLock(Path file) throws IOException {
+        return acquire(file, false);
+    }
+
+    /** Returns a lock that other processes can share, or null if it is unavailable. Needs only read access. */
+    public static @Nullable LockFile tryLockShared(Path file) throws IOException {
+        return acquire(file, true);
+    }
+
+    private static @Nullable LockFile acquire(Path file, boolean isShared) throws IOException {
         LockFile lock = new LockFile();
         boolean isLocked = false;
         try {
-            isLocked = lock.lockGuard(file.toAbsolutePath()) && lock.lockFile(file);
+            isLocked = lock.lockGuard(file.toAbsolutePath()) && lock.lockFile(file, isShared);
             return isLocked ? lock : null;
         } finally {
             if (!isLocked) {
@@ -52,10 +61,10 @@ final class LockFile implements Closeable {
         }
     }
 
-    private boolean lockFile(Path file) throws IOException {
-        channel = AsynchronousFileChannel.open(file, StandardOpenOption.READ);
+    private boolean lockFile(Path file, boolean isShared) throws IOException {
+        channel = isShared ? AsynchronousFileChannel.open(file, StandardOpenOption.READ) : AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
-            return channel.tryLock(0, Long.MAX_VALUE, true) != null;
+            return channel.tryLock(0, Long.MAX_VALUE, isShared) != null;
         } catch (OverlappingFileLockException heldWithoutGuard) {
             // Held through a link in another directory, or by other code. Closing the descriptor would release that
             // lock, so it is leaked. Unlike a FileChannel, this channel is not closed by the garbage collector.
