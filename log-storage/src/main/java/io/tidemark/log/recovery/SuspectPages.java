@@ -15,14 +15,18 @@ public final class SuspectPages {
     private SuspectPages() {}
 
     public static void rewrite(FileSystem fileSystem, LogView view, long fromOffset) throws IOException {
-        final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK);
+        int largest = 0;
+        for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {
+            largest = Math.max(largest, view.segment(i).size());
+        }
+        final ByteBuffer chunk = ByteBuffer.allocateDirect(Math.min(CHUNK, largest));
         for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             try (FileHandle file = fileSystem.open(segment.path(), OpenMode.WRITE)) {
                 final int size = segment.size();
                 int at = 0;
                 while (at < size) {
-                    chunk.clear().limit(Math.min(CHUNK, size - at));
+                    chunk.clear().limit(Math.min(chunk.capacity(), size - at));
                     final int n = file.read(chunk, at);
                     if (n == 0) {
                         throw new IOException("segment file ends too early: file=" + segment.path() + ", position=" + at

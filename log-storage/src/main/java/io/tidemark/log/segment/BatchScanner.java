@@ -39,7 +39,8 @@ public final class BatchScanner {
 
     /** Creates an instance. */
     public BatchScanner(FileHandle file, long from, long limit, boolean checksums) {
-        this(file, from, limit, checksums, ByteBuffer.allocate(WINDOW));
+        this(file, from, limit, checksums, ByteBuffer.allocate((int)
+                Math.max(BatchDescriptor.HEADER_LENGTH, Math.min(WINDOW, limit))));
     }
 
     /**
@@ -185,7 +186,11 @@ public final class BatchScanner {
             if (windowLength == 0) {
                 return true;
             }
-            for (int i = 0; i < windowLength; i++) {
+            int i = 0;
+            while (i + Long.BYTES <= windowLength && windowBuffer.getLong(i) == 0) {
+                i += Long.BYTES;
+            }
+            for (; i < windowLength; i++) {
                 if (windowBuffer.getByte(i) != 0) {
                     return false;
                 }

@@ -213,7 +213,7 @@ public record SegmentDirectory(
     }
 
     private void copy(Path from, Path to, int sizeBytes) throws IOException {
-        final ByteBuffer chunk = ByteBuffer.allocate(COPY_BYTES);
+        final ByteBuffer chunk = ByteBuffer.allocate(Math.min(COPY_BYTES, sizeBytes));
         try (FileHandle source = fileSystem.open(from, OpenMode.READ);
                 FileHandle target = fileSystem.open(to, OpenMode.CREATE)) {
             target.truncate(0);

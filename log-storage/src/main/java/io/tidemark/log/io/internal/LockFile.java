@@ -62,7 +62,9 @@ public final class LockFile implements Closeable {
     }
 
     private boolean lockFile(Path file, boolean isShared) throws IOException {
-        channel = isShared ? AsynchronousFileChannel.open(file, StandardOpenOption.READ) : AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        channel = isShared
+                ? AsynchronousFileChannel.open(file, StandardOpenOption.READ)
+                : AsynchronousFileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             return channel.tryLock(0, Long.MAX_VALUE, isShared) != null;
         } catch (OverlappingFileLockException heldWithoutGuard) {

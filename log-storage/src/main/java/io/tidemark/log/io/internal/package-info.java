@@ -1,5 +1,5 @@
 /**
- * I/O code that the real and the fake file systems share.
+ * I/O code shared with the fake file systems and the tools.
  *
  * <p>Internal: not part of the API.
  */
