@@ -54,31 +54,34 @@ public record PartitionState(
         checkBrokers("assignment", assignment);
         checkBrokers("adding", adding);
         checkBrokers("removing", removing);
-        check(!assignment.isEmpty(), "the assignment must not be empty: assignment=[]");
-        check(minIsr >= 1, "minIsr must be at least 1: minIsr=" + minIsr);
-        check(
-                leaderEpoch >= 0 && partitionEpoch >= 0 && controllerEpoch >= 0,
-                "epochs must not be negative: leaderEpoch=" + leaderEpoch + ", partitionEpoch=" + partitionEpoch
-                        + ", controllerEpoch=" + controllerEpoch);
+        if (assignment.isEmpty()) {
+            throw invalid("the assignment must not be empty: assignment=[]");
+        }
+        if (minIsr < 1) {
+            throw invalid("minIsr must be at least 1: minIsr=" + minIsr);
+        }
+        checkEpochs(leaderEpoch, partitionEpoch, controllerEpoch);
         Set<Integer> holders = new HashSet<>(assignment);
         holders.addAll(adding);
-        check(
-                holders.containsAll(removing),
-                "a broker that is removed must hold the partition: removing=" + removing + ", assignment="
-                        + assignment);
+        if (!holders.containsAll(removing)) {
+            throw invalid("a broker that is removed must hold the partition: removing=" + removing + ", assignment="
+                    + assignment);
+        }
         checkTarget(assignment, adding, removing, target);
         checkMembers("isr", isr, holders);
         checkMembers("elr", elr, holders);
-        check(
-                leader.isNone() || isr.contains(leader),
-                "the leader must be in the ISR: leader=" + leader + ", isr=" + isr);
+        if (!leader.isNone() && !isr.contains(leader)) {
+            throw invalid("the leader must be in the ISR: leader=" + leader + ", isr=" + isr);
+        }
         checkElr(isr, elr, Math.min(minIsr, assignment.size()));
     }
 
     /** Returns the state of a new partition, led by the first ISR member. */
     public static PartitionState initial(
             List<Integer> assignment, List<Replica> isr, int minIsr, Durability durability, long controllerEpoch) {
-        check(!isr.isEmpty(), "a new partition needs a live replica: isr=[], assignment=" + assignment);
+        if (isr.isEmpty()) {
+            throw invalid("a new partition needs a live replica: isr=[], assignment=" + assignment);
+        }
         return new PartitionState(
                 assignment,
                 List.of(),
@@ -228,13 +231,20 @@ public record PartitionState(
         return List.copyOf(target);
     }
 
+    private static void checkEpochs(int leaderEpoch, int partitionEpoch, long controllerEpoch) {
+        if (leaderEpoch < 0 || partitionEpoch < 0 || controllerEpoch < 0) {
+            throw invalid("epochs must not be negative: leaderEpoch=" + leaderEpoch + ", partitionEpoch="
+                    + partitionEpoch + ", controllerEpoch=" + controllerEpoch);
+        }
+    }
+
     private static void checkTarget(
             List<Integer> assignment, List<Integer> adding, List<Integer> removing, List<Integer> target) {
         checkBrokers("target", target);
-        check(
-                new HashSet<>(target).equals(new HashSet<>(targetOf(assignment, adding, removing))),
-                "the target must consist of the retained and added replicas: target=" + target + ", assignment="
-                        + assignment + ", adding=" + adding + ", removing=" + removing);
+        if (!new HashSet<>(target).equals(new HashSet<>(targetOf(assignment, adding, removing)))) {
+            throw invalid("the target must consist of the retained and added replicas: target=" + target
+                    + ", assignment=" + assignment + ", adding=" + adding + ", removing=" + removing);
+        }
     }
 
     /** Changes min ISR, and clears the ELR if the ISR meets the new minimum. */
@@ -277,37 +287,41 @@ public record PartitionState(
     private static void checkBrokers(String name, List<Integer> brokers) {
         Set<Integer> seen = new HashSet<>();
         for (int broker : brokers) {
-            check(broker >= 0, "broker ids must not be negative: " + name + "=" + brokers);
-            check(seen.add(broker), "a broker is named twice: " + name + "=" + brokers);
+            if (broker < 0) {
+                throw invalid("broker ids must not be negative: " + name + "=" + brokers);
+            }
+            if (!seen.add(broker)) {
+                throw invalid("a broker is named twice: " + name + "=" + brokers);
+            }
         }
     }
 
     private static void checkMembers(String name, List<Replica> members, Set<Integer> holders) {
         Set<Integer> seen = new HashSet<>();
         for (Replica member : members) {
-            check(seen.add(member.broker()), "a broker is named twice: " + name + "=" + members);
-            check(
-                    holders.contains(member.broker()),
-                    "a member must hold the partition: " + name + "=" + members + ", holders=" + holders);
+            if (!seen.add(member.broker())) {
+                throw invalid("a broker is named twice: " + name + "=" + members);
+            }
+            if (!holders.contains(member.broker())) {
+                throw invalid("a member must hold the partition: " + name + "=" + members + ", holders=" + holders);
+            }
         }
     }
 
     private static void checkElr(List<Replica> isr, List<Replica> elr, int effectiveMinIsr) {
         for (Replica member : elr) {
-            check(
-                    incarnationIn(isr, member.broker()) < 0,
-                    "a broker is in both ISR and ELR: isr=" + isr + ", elr=" + elr);
+            if (incarnationIn(isr, member.broker()) >= 0) {
+                throw invalid("a broker is in both ISR and ELR: isr=" + isr + ", elr=" + elr);
+            }
         }
-        check(
-                elr.isEmpty() || isr.size() < effectiveMinIsr,
-                "the ELR must be empty when the ISR has its minimum: isr=" + isr + ", elr=" + elr + ", effectiveMinIsr="
-                        + effectiveMinIsr);
+        if (!elr.isEmpty() && isr.size() >= effectiveMinIsr) {
+            throw invalid("the ELR must be empty when the ISR has its minimum: isr=" + isr + ", elr=" + elr
+                    + ", effectiveMinIsr=" + effectiveMinIsr);
+        }
     }
 
-    private static void check(boolean ok, String rule) {
-        if (!ok) {
-            throw new IllegalArgumentException("invalid partition state: " + rule);
-        }
+    private static IllegalArgumentException invalid(String rule) {
+        return new IllegalArgumentException("invalid partition state: " + rule);
     }
 
     /** A mutable copy with the next partition epoch. */
