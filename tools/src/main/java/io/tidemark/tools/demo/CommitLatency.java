@@ -10,17 +10,24 @@ import java.util.concurrent.TimeoutException;
 
 /** The latency from send to acknowledgement with acks ALL and one record in flight. */
 record CommitLatency(long p50Micros, long p99Micros) {
-    private static final int WARM_UP_SENDS = 2_000;
-    private static final int MEASURED_SENDS = 4_000;
+    static final int SAMPLES_MAX = 4_000;
+
+    private static final int SAMPLES_MIN = 200;
+    private static final int RECORDS_PER_SAMPLE = 50;
     private static final int VALUE_SIZE = 100;
     private static final long SEND_TIMEOUT_S = 30;
 
-    /** Measures on the calling thread, using partition 0 of the topic. */
-    static CommitLatency measure(Producer producer, String topic) {
+    /** Returns a number of samples that does not dominate the duration of a small demo. */
+    static int samplesFor(int records) {
+        return Math.max(SAMPLES_MIN, Math.min(SAMPLES_MAX, records / RECORDS_PER_SAMPLE));
+    }
+
+    /** Measures on the calling thread, using partition 0 of the topic, after half as many warm-up sends. */
+    static CommitLatency measure(Producer producer, String topic, int samples) {
         byte[] value = new byte[VALUE_SIZE];
-        long[] samplesNs = new long[MEASURED_SENDS];
+        long[] samplesNs = new long[samples];
         try {
-            for (int i = -WARM_UP_SENDS; i < MEASURED_SENDS; i++) {
+            for (int i = -samples / 2; i < samples; i++) {
                 long startNs = Machine.nanoTime();
                 producer.send(topic, 0, null, value).get(SEND_TIMEOUT_S, TimeUnit.SECONDS);
                 if (i >= 0) {

@@ -64,7 +64,8 @@ public final class HostApplication {
                     channel.reportLocalRecords(broker.counters().getOrDefault(LOCAL_RECORDS_COUNTER, 0L));
                 }
                 if (channel.isLatencyRequested()) {
-                    channel.reportLatency(CommitLatency.measure(producer, DemoRun.LATENCY_TOPIC));
+                    channel.reportLatency(
+                            CommitLatency.measure(producer, DemoRun.LATENCY_TOPIC, CommitLatency.SAMPLES_MAX));
                 } else if (sent == 0) {
                     Machine.park(IDLE_NS);
                 }

@@ -3,6 +3,7 @@ package io.tidemark.tools.demo;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Terminal;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /**
  * Prints progress to standard error. On a terminal the progress line is redrawn; otherwise a line is printed every 10
@@ -36,19 +37,21 @@ final class ProgressPrinter {
         if (isSilent) {
             return;
         }
-        String text = String.format(Locale.ROOT, "%-" + LABEL_WIDTH + "s %,d of %,d %s", label, done, total, detail);
+        // Callers report far more often than a line is printed.
+        Supplier<String> text =
+                () -> String.format(Locale.ROOT, "%-" + LABEL_WIDTH + "s %,d of %,d %s", label, done, total, detail);
         if (terminal.isInteractive()) {
             long nowNs = Machine.nanoTime();
             if (nowNs - lastRewriteNs >= REWRITE_INTERVAL_NS || done == total) {
                 lastRewriteNs = nowNs;
-                terminal.err().print("\r\u001b[K" + text);
+                terminal.err().print("\r\u001b[K" + text.get());
                 isLineOpen = true;
             }
         } else {
             int tenth = (int) (done * 10 / Math.max(1, total));
             if (tenth != lastTenth) {
                 lastTenth = tenth;
-                terminal.err().println(text);
+                terminal.err().println(text.get());
             }
         }
     }

@@ -41,7 +41,7 @@ final class RemoteWorkload implements Workload {
     @Override
     public CommitLatency measureLatency(Client client) {
         try (Producer producer = client.producer()) {
-            return CommitLatency.measure(producer, DemoRun.LATENCY_TOPIC);
+            return CommitLatency.measure(producer, DemoRun.LATENCY_TOPIC, CommitLatency.samplesFor(total));
         }
     }
 }

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the batches of a segment in order. Trailing zeros are preallocated space, not corruption. */
 public final class SegmentReader implements AutoCloseable {
     private static final int WINDOW_SIZE = 1 << 18;
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(WINDOW_SIZE);
 
     private final Path file;
     private final long endOffset;
@@ -76,11 +77,8 @@ public final class SegmentReader implements AutoCloseable {
     private @Nullable LoggedBatch endWithZeros(String otherwise) throws IOException {
         for (long at = position; at < fileSize; ) {
             int count = (int) Math.min(WINDOW_SIZE, fileSize - at);
-            ByteBuffer bytes = viewAt(at, count);
-            while (bytes.hasRemaining()) {
-                if (bytes.get() != 0) {
-                    throw new InvalidLogException(otherwise, file, position);
-                }
+            if (!viewAt(at, count).equals(ZEROS.slice(0, count))) {
+                throw new InvalidLogException(otherwise, file, position);
             }
             at += count;
         }
