@@ -50,6 +50,11 @@ public record TestIdentity(Path folder, String name) {
         Path log = folder.resolve(name + ".log");
         Process process = new ProcessBuilder(List.of(
                         keytool,
+                        "-J-XX:TieredStopAtLevel=1",
+                        "-J-XX:+UseSerialGC",
+                        "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
+                        "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+                        "-J-Dkeystore.pkcs12.macIterationCount=1",
                         "-genkeypair",
                         "-alias",
                         name,

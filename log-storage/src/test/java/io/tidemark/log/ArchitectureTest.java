@@ -90,7 +90,10 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule ONLY_THE_SEAM_TOUCHES_FILES = noClasses()
             .that()
-            .resideOutsideOfPackages("io.tidemark.log.io", "io.tidemark.log.io.internal").should().dependOnClassesThat().areAssignableTo(Files.class)
+            .resideOutsideOfPackages("io.tidemark.log.io", "io.tidemark.log.io.internal")
+            .should()
+            .dependOnClassesThat()
+            .areAssignableTo(Files.class)
             .orShould()
             .dependOnClassesThat()
             .resideInAPackage("java.nio.channels");

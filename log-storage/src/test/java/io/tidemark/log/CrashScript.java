@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * they hold for a crash at any point.
  */
 final class CrashScript {
+    private static final LogStoreConfig STORE_CONFIG = LogStoreConfig.defaults();
+
     /** The log. */
     static final TopicPartition PARTITION = new TopicPartition("orders", 3);
     /** Its topic. */
@@ -75,11 +77,7 @@ final class CrashScript {
     static LogStore open(Path directory, FileSystem fileSystem) {
         final long[] now = {0};
         return LogStore.open(
-                directory,
-                LogStoreConfig.defaults(),
-                fileSystem,
-                SystemEpochClock.INSTANCE,
-                () -> now[0] += 10_000_000_000L);
+                directory, STORE_CONFIG, fileSystem, SystemEpochClock.INSTANCE, () -> now[0] += 10_000_000_000L);
     }
 
     /** Does it all. The store is closed at the end, however it comes. */
@@ -278,11 +276,11 @@ final class CrashScript {
 
     /** The offset that a line of {@link TestBatches#records} begins with. */
     static long offsetOf(String line) {
-        return Long.parseLong(line.substring(0, line.indexOf('@')));
+        return Long.parseLong(line, 0, line.indexOf('@'), 10);
     }
 
     /** The epoch in a line of {@link TestBatches#records}. */
     static int epochOf(String line) {
-        return Integer.parseInt(line.substring(line.indexOf('@') + 1, line.indexOf('=')));
+        return Integer.parseInt(line, line.indexOf('@') + 1, line.indexOf('='), 10);
     }
 }

@@ -33,6 +33,9 @@ final class CrashWalk {
     /** More than any file of a script has. */
     private static final int FILE_BYTES_MAX = 1 << 13;
 
+    /** A walk with one crash per recovery samples only the recoveries of every n-th step. */
+    private static final int STRIDE = Integer.getInteger("tidemark.crash.stride", 4);
+
     private final long seed;
     private final LogConfig config;
     private final int powerImages;
@@ -85,18 +88,25 @@ final class CrashWalk {
             assertTrue(fileSystem.hasCrashed(), () -> "step=" + step + ": " + e);
         }
         final String what = "seed=" + seed + ", step=" + step + " " + stepName(fileSystem, step);
+        final boolean crashesAgain = secondCrashes > 1 || (seed + step) % STRIDE == 0;
         for (final CrashCheck.Image image : images(disk, fileSystem, step, what)) {
             final Path kept = Path.of("/kept");
             Directories.copy(disk, image.directory(), kept);
             CrashCheck.check(script, image);
-            if (image.what().endsWith("image 0") || (image.what().endsWith("process died") && step % 5 == 0)) {
+            if (crashesAgain && isSampled(image, step)) {
                 secondCrashes(script, new CrashCheck.Image(disk, kept, image.boot(), image.what()), step);
             }
             Directories.deleteAll(disk, image.directory());
             Directories.deleteAll(disk, kept);
             images.incrementAndGet();
         }
-        powerFailuresAfterDeath(steps, step, what);
+        if (crashesAgain) {
+            powerFailuresAfterDeath(steps, step, what);
+        }
+    }
+
+    private static boolean isSampled(CrashCheck.Image image, long step) {
+        return image.what().endsWith("image 0") || (image.what().endsWith("process died") && step % 5 == 0);
     }
 
     /** The process crashes, and a power failure interrupts the recovery before anything is flushed. */

@@ -38,7 +38,7 @@ class LogModelTest {
     private int epoch;
     private long startOffset;
 
-    @TempDir
+    @TempDir(factory = MemoryDisk.class)
     Path directory;
 
     @ParameterizedTest

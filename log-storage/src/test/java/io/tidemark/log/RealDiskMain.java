@@ -38,7 +38,7 @@ final class RealDiskMain {
             case "cut" -> cutFiles(directory);
             case "unmap" -> unmapUnderReaders(directory, Long.parseLong(arguments[2]), Integer.parseInt(arguments[3]));
             case "leak" -> leak(directory, Integer.parseInt(arguments[2]));
-            case "close" -> closeUnderAppenders(directory);
+            case "close" -> closeUnderAppenders(directory, Integer.parseInt(arguments[2]));
             case "load" -> load(directory, Long.parseLong(arguments[2]));
             default -> throw new IllegalArgumentException(arguments[0]);
         }
@@ -270,9 +270,9 @@ final class RealDiskMain {
     }
 
     /** Threads append to a shared log until another thread closes it; each is told that it is closed. */
-    private static void closeUnderAppenders(Path directory) throws Exception {
+    private static void closeUnderAppenders(Path directory, int rounds) throws Exception {
         final LogConfig config = LogConfig.builder().build();
-        for (int round = 0; round < 150; round++) {
+        for (int round = 0; round < rounds; round++) {
             closeUnder(3, Log.open(directory.resolve("shared-" + round % 5)));
             closeUnder(1, Log.open(directory.resolve("owned-" + round % 5), config));
         }

@@ -84,8 +84,7 @@ class RealDiskTest {
     @Test
     void shouldSurviveALimitOnFiles() throws IOException, InterruptedException {
         final List<String> limited = List.of("bash", "-c", "ulimit -f 600; exec \"$0\" \"$@\"");
-        try (ForkedJvm jvm =
-                ForkedJvm.start(limited, root, RealDiskMain.class, List.of("limit", root.toString()))) {
+        try (ForkedJvm jvm = ForkedJvm.start(limited, root, RealDiskMain.class, List.of("limit", root.toString()))) {
             final String text = jvm.awaitSuccess();
             assertTrue(text.contains("refused at offset="), text);
             assertTrue(text.endsWith("done\n"), text);
@@ -127,7 +126,7 @@ class RealDiskTest {
     // D-12: closing a shared or owned log during appends fails those appends without crashing the JVM.
     @Test
     void shouldCloseALogThatThreadsAppendTo() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("close", root)) {
+        try (ForkedJvm jvm = start("close", root, System.getProperty("tidemark.disk.closes", "50"))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }

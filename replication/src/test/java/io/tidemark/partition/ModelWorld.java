@@ -352,9 +352,9 @@ final class ModelWorld {
     private void lead(Node node) {
         node.log.startEpoch(stored.leaderEpoch());
         Replica other = leaders.putIfAbsent(stored.leaderEpoch(), node.self());
-        require(other == null || other.equals(node.self()), "I-05", "two leaders of one epoch");
+        require(other == null || other.equals(node.self()), "I-05", "two leaders of epoch ", stored.leaderEpoch());
         for (int i = 0; i < committed.size(); i++) {
-            require(has(node, i), "I-01", "a leader without what is committed: " + node.self());
+            require(has(node, i), "I-01", "a leader without what is committed: ", node.self());
         }
         PartitionLeader leader = new PartitionLeader(ID, node.self(), LagLimit.ofTime(LAG_NS), node);
         node.leader = leader;
@@ -430,7 +430,7 @@ final class ModelWorld {
     private void elect(Election decided) {
         PartitionState next =
                 writers.controller().storedAfter(new ControllerWrites.Case(decided.known(), decided.seen(), stored));
-        require(next.equals(stored) || next.isNewerThan(stored), "I-14", "an election was written over " + stored);
+        require(next.equals(stored) || next.isNewerThan(stored), "I-14", "an election was written over ", stored);
         stored = next;
     }
 
@@ -444,9 +444,9 @@ final class ModelWorld {
         if (writers.leaders()
                 .isStored(new IsrWrites.Case(
                         write.by, write.from, next, Objects.requireNonNull(write.seen), stored, registrations()))) {
-            require(next.isNewerThan(stored), "I-14", "an older record was written over " + stored);
+            require(next.isNewerThan(stored), "I-14", "an older record was written over ", stored);
             for (Replica member : next.isr()) {
-                require(stored.isr().contains(member) || isRegistered(member), "I-15", "not registered: " + member);
+                require(stored.isr().contains(member) || isRegistered(member), "I-15", "not registered: ", member);
             }
             stored = next;
             write.isStored = true;
@@ -562,13 +562,13 @@ final class ModelWorld {
             Node node = nodes.get(candidate.broker());
             boolean mayLead = isFsynced || (candidate.incarnation() >= node.intactSince && !node.lossPossible);
             for (int i = 0; mayLead && i < committed.size(); i++) {
-                require(has(node, i), "I-02", "a candidate without what is committed: " + candidate);
+                require(has(node, i), "I-02", "a candidate without what is committed: ", candidate);
             }
         }
         for (Node node : nodes) {
-            require(node.highWatermark <= node.log.end(), "I-08", "a high watermark above the log of " + node.id);
+            require(node.highWatermark <= node.log.end(), "I-08", "a high watermark above the log of ", node.id);
             for (long at = 0; at < Math.min(node.highWatermark, committed.size()); at++) {
-                require(has(node, (int) at), "I-11", "not what is committed is below the high watermark of " + node.id);
+                require(has(node, (int) at), "I-11", "not what is committed is below the high watermark of ", node.id);
             }
             for (Node other : nodes) {
                 checkMatching(node.log, other.log);
@@ -581,13 +581,14 @@ final class ModelWorld {
         boolean mustBeSame = false;
         for (long at = Math.min(one.end(), two.end()) - 1; at >= 0; at--) {
             mustBeSame |= one.at(at).epoch() == two.at(at).epoch();
-            require(!mustBeSame || one.at(at).equals(two.at(at)), "I-04", "logs differ at " + at);
+            require(!mustBeSame || one.at(at).equals(two.at(at)), "I-04", "logs differ at ", at);
         }
     }
 
-    private static void require(boolean holds, String invariant, String text) {
+    /** Formats the subject only on failure, because a search makes millions of checks. */
+    private static void require(boolean holds, String invariant, String text, Object subject) {
         if (!holds) {
-            throw new Broken(invariant + ": " + text);
+            throw new Broken(invariant + ": " + text + subject);
         }
     }
 

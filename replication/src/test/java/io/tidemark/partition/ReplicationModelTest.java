@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Bounded exhaustive search of {@link ModelWorld}: appends, fetches, replies, elections, ISR writes, restarts and power
  * failures on three replicas. Under FSYNCED an fsync may happen at any time or never, and all replicas may lose power.
  */
+@Tag("c2")
 class ReplicationModelTest {
     private static final int STATES_MAX = 2_000_000;
     private static final int FAILOVER_STEPS = 5;

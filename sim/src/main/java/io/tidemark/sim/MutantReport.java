@@ -1,7 +1,9 @@
 package io.tidemark.sim;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,11 @@ record MutantReport(Mutant mutant, int runs, @Nullable String invariant, long se
     /** Any protocol change alters what a seed does, so the search continues well past the recorded seed. */
     private static final int SEEDS_MAX = 300;
 
+    /** Outcomes on the unchanged code. Runs are deterministic, and many mutants share one. */
+    private static final Map<Run, String> UNCHANGED = new ConcurrentHashMap<>();
+
+    private record Run(String scenario, long seed, String plan) {}
+
     /**
      * Runs the mutant's scenario, or consecutive seeds until one kills it.
      *
@@ -30,7 +37,9 @@ record MutantReport(Mutant mutant, int runs, @Nullable String invariant, long se
             long seed = firstSeed + i;
             String failure = loader.run(mutant.scenario(), seed, mutant.plan());
             if (mutant.invariants().contains(failure)) {
-                String unchanged = MutantRun.run(mutant.scenario(), seed, mutant.plan());
+                String unchanged = UNCHANGED.computeIfAbsent(
+                        new Run(mutant.scenario(), seed, mutant.plan()),
+                        run -> MutantRun.run(run.scenario(), run.seed(), run.plan()));
                 if (!unchanged.isEmpty()) {
                     throw new SimViolation(
                             unchanged,

@@ -24,6 +24,7 @@ class SimClusterTest {
     void shouldGiveTheSameTraceInAnotherProcess() throws Exception {
         Process process = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
+                        "-XX:TieredStopAtLevel=1",
                         "--add-exports",
                         "java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-cp",

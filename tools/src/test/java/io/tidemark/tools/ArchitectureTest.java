@@ -3,7 +3,6 @@ package io.tidemark.tools;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import io.tidemark.log.io.internal.LockFile;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -12,6 +11,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.log.io.internal.LockFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.util.Random;
@@ -32,7 +32,8 @@ final class ArchitectureTest {
             .that()
             .resideInAPackage(VERIFY)
             .should()
-            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY).or(equivalentTo(LockFile.class)));
+            .onlyDependOnClassesThat(
+                    resideInAnyPackage("java..", "org.jspecify..", VERIFY).or(equivalentTo(LockFile.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
@@ -46,13 +47,15 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule TOOLS_USE_PUBLIC_PACKAGES = noClasses()
             .should()
-            .dependOnClassesThat(resideInAnyPackage("io.tidemark.log.*..",
-                    "io.tidemark.pipeline..",
-                    "io.tidemark.fetch..",
-                    "io.tidemark.conductor..",
-                    "io.tidemark.transport..",
-                    "io.tidemark.wire..",
-                    "io.netty..").and(not(equivalentTo(LockFile.class))));
+            .dependOnClassesThat(resideInAnyPackage(
+                            "io.tidemark.log.*..",
+                            "io.tidemark.pipeline..",
+                            "io.tidemark.fetch..",
+                            "io.tidemark.conductor..",
+                            "io.tidemark.transport..",
+                            "io.tidemark.wire..",
+                            "io.netty..")
+                    .and(not(equivalentTo(LockFile.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()

@@ -38,6 +38,7 @@ class ClusterCommandsTest {
                 .brokerId(1)
                 .dataDirectory(root.resolve("broker-1"))
                 .coordination("local:")
+                .segmentBytes(64 << 20)
                 .build());
         brokers.add(broker);
         address = broker.address();

@@ -1,6 +1,7 @@
 package io.tidemark.tools;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.system.ChildProcess;
@@ -41,12 +42,15 @@ class DemoSignalTest {
     void shouldLeaveNothingAfterCtrlC() throws Exception {
         ChildProcess running = startDemo();
 
-        int exitCode = new ProcessBuilder("kill", "-INT", Long.toString(running.pid()))
+        // A script's background job inherits an ignored SIGINT. SIGTERM runs the same shutdown hook.
+        String signal = ignoresSigint() ? "-TERM" : "-INT";
+        int exitCode = new ProcessBuilder("kill", signal, Long.toString(running.pid()))
                 .start()
                 .waitFor();
 
         assertEquals(0, exitCode);
         assertTrue(running.awaitEnd(TIMEOUT), running::tail);
+        assertFalse(running.tail().contains("result: OK"), "the signal must end the demo early");
         assertChildrenEnd();
         assertEquals(List.of(), entries(root.resolve("tmp")), "directories must be removed");
     }
@@ -60,6 +64,10 @@ class DemoSignalTest {
 
         assertTrue(running.awaitEnd(TIMEOUT), running::tail);
         assertChildrenEnd();
+    }
+
+    private static boolean ignoresSigint() throws IOException, InterruptedException {
+        return new ProcessBuilder("sh", "-c", "kill -INT $$").start().waitFor() == 0;
     }
 
     private ChildProcess startDemo() {
