@@ -24,6 +24,7 @@
     <module>replication</module>
     <module>integrations/micrometer</module>
     <module>sim</module>
+    <module>sim-tests</module>
     <module>tools</module>
     <module>examples</module>
     <module>jmh</module>
@@ -56,6 +57,12 @@
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -Xmn256m</test.jvm>
     <test.forks>1</test.forks>
+    <!-- A module with such tests sets these to "c2" and "test", which runs them in a second JVM. -->
+    <test.c2.tag/>
+    <test.c2.phase>none</test.c2.phase>
+    <!-- A test that hangs is interrupted after a thread dump. If it ignores that, its JVM is killed later. -->
+    <test.timeout>10m</test.timeout>
+    <test.fork.seconds>1800</test.fork.seconds>
     <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:ParameterName:ERROR</errorprone.args>
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
@@ -454,6 +461,13 @@
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
+          <configuration>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            </systemPropertyVariables>
+            <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-invoker-plugin</artifactId>
@@ -498,22 +512,30 @@
           <argLine>@{argLine} ${tidemark.jvm} ${test.jvm}</argLine>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
+          <systemPropertyVariables>
+            <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+            <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+          </systemPropertyVariables>
+          <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
         </configuration>
         <executions>
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>c2</excludedGroups>
+              <excludedGroups>${test.c2.tag}</excludedGroups>
               <forkCount>${test.forks}</forkCount>
             </configuration>
           </execution>
           <execution>
             <id>c2</id>
+            <phase>${test.c2.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
               <groups>c2</groups>
+              <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
+              <runOrder>alphabetical</runOrder>
               <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC</argLine>
             </configuration>
           </execution>
@@ -740,6 +762,10 @@
               <doclint>none</doclint>
               <quiet>true</quiet>
               <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalJOptions>
+                <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+              </additionalJOptions>
             </configuration>
             <executions>
               <execution>

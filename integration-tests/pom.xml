@@ -60,6 +60,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <skipITs>${invoker.skip}</skipITs>
+          <forkCount>2</forkCount>
+          <argLine>${test.jvm}</argLine>
           <systemPropertyVariables>
             <tidemark.version>${project.version}</tidemark.version>
           </systemPropertyVariables>

@@ -13,6 +13,8 @@
   <description>A segmented, memory-mapped commit log on one disk, in the batch format of Kafka</description>
   <properties>
     <test.forks>2</test.forks>
+    <test.c2.tag>c2</test.c2.tag>
+    <test.c2.phase>test</test.c2.phase>
   </properties>
   <dependencies>
     <dependency>

@@ -13,6 +13,8 @@
   <description>Brokers, replication, the control plane and the clients</description>
   <properties>
     <test.forks>2</test.forks>
+    <test.c2.tag>c2</test.c2.tag>
+    <test.c2.phase>test</test.c2.phase>
   </properties>
   <dependencies>
     <dependency>
@@ -305,6 +307,7 @@
           <localRepositoryPath>${project.build.directory}/local-repo</localRepositoryPath>
           <postBuildHookScript>verify</postBuildHookScript>
           <streamLogs>false</streamLogs>
+          <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
           <environmentVariables>
             <MAVEN_ARGS/>
           </environmentVariables>
