@@ -510,7 +510,8 @@ final class ClientProducer implements Producer {
         }
         deferred.awaitAll();
         conditional.flush();
-        final List<PartitionQueue> queues = allQueues();
+        final List<PartitionQueue> queues = new ArrayList<>();
+        topics.values().forEach(topic -> topic.addBusyTo(queues));
         final long[] targets = new long[queues.size()];
         for (int i = 0; i < targets.length; i++) {
             targets[i] = queues.get(i).appendedCount();

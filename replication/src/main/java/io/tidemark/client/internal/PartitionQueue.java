@@ -204,6 +204,12 @@ final class PartitionQueue {
         }
     }
 
+    /** Returns true only if every send that has returned is completed. Thread-safe, and takes no lock. */
+    boolean isIdle() {
+        // In this order: a queue is listed from before a batch is taken until that batch is completed.
+        return !hasBatches && !listed.get();
+    }
+
     /** Returns the number of records appended. Thread-safe. */
     long appendedCount() {
         lock.lock();

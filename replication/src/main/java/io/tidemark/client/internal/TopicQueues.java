@@ -163,4 +163,15 @@ final class TopicQueues {
             all.add(known.get(i));
         }
     }
+
+    /** Adds the queues that may have incomplete sends. */
+    void addBusyTo(Collection<PartitionQueue> busy) {
+        final AtomicReferenceArray<PartitionQueue> known = queues;
+        for (int i = 0; i < known.length(); i++) {
+            final PartitionQueue queue = known.get(i);
+            if (!queue.isIdle()) {
+                busy.add(queue);
+            }
+        }
+    }
 }

@@ -401,6 +401,16 @@ class ProducerTest {
     }
 
     @Test
+    void shouldFlushAPartitionThatWasIdle() {
+        final Producer producer = client.producer(small().build());
+        for (int i = 0; i < 200; i++) {
+            final CompletableFuture<RecordPosition> sent = producer.send("t", i % 2, null, bytes(i));
+            producer.flush();
+            assertEquals(new RecordPosition("t", i % 2, i / 2), sent.getNow(null));
+        }
+    }
+
+    @Test
     void shouldAllowSendingFromACallback() {
         final Producer producer = client.producer(small().build());
         final CompletableFuture<RecordPosition> second =
