@@ -29,7 +29,11 @@ final class BenchmarkCluster implements AutoCloseable {
     private final Client client;
 
     BenchmarkCluster(int brokerCount, boolean isEmbedded) throws IOException {
-        directory = new BenchmarkDirectory();
+        this(new BenchmarkDirectory(), brokerCount, isEmbedded);
+    }
+
+    BenchmarkCluster(BenchmarkDirectory directory, int brokerCount, boolean isEmbedded) {
+        this.directory = directory;
         for (int id = 1; id <= brokerCount; id++) {
             Coordination session = store.connect(
                     CoordinationConfig.builder().clientName("broker-" + id).build());
@@ -97,7 +101,8 @@ final class BenchmarkCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         client.close();
-        brokers.forEach(Broker::close);
+        // A clean shutdown would move leaders and fsync every log, only for the data to be deleted.
+        brokers.forEach(Broker::abort);
         sessions.forEach(Coordination::close);
         store.close();
         directory.delete();

@@ -12,7 +12,17 @@ final class BenchmarkDirectory {
     private final Path path;
 
     BenchmarkDirectory() throws IOException {
-        path = Files.createTempDirectory("tidemark-jmh");
+        this(System.getProperty("java.io.tmpdir"));
+    }
+
+    private BenchmarkDirectory(String parent) throws IOException {
+        path = Files.createTempDirectory(Path.of(parent), "tidemark-jmh");
+    }
+
+    /** Uses the tmpfs directory in {@code tidemark.jmh.memoryDirectory}, if that property is set. */
+    static BenchmarkDirectory preferringMemory() throws IOException {
+        return new BenchmarkDirectory(
+                System.getProperty("tidemark.jmh.memoryDirectory", System.getProperty("java.io.tmpdir")));
     }
 
     Path path() {

@@ -29,7 +29,8 @@ import org.openjdk.jmh.annotations.Warmup;
  * JMH adds up counters over iterations and forks, so measure one of each or read the raw data.
  *
  * <p>The brokers share this process's limit on open files. For 10,000 partitions, use {@code -p brokers=1} unless
- * {@code ulimit -n} is above 41,000.
+ * {@code ulimit -n} is above 41,000. Creating and deleting that many logs on a disk takes minutes;
+ * {@code -Dtidemark.jmh.memoryDirectory=/dev/shm} puts them in tmpfs.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -72,6 +73,8 @@ public class ManyPartitionsBenchmark {
         private ManyPartitionsBenchmark benchmark;
         private long startNs;
         private long startCpuNs;
+        private long elapsedNs;
+        private long cpuNs;
         private long records;
 
         /** Creates the counters. */
@@ -86,30 +89,33 @@ public class ManyPartitionsBenchmark {
             startCpuNs = ProcessCpu.withoutCompilerNs();
         }
 
+        /** Stops counting. JMH reads the last iteration's counters only after the cluster has shut down. */
+        @TearDown(Level.Iteration)
+        public void stop() {
+            elapsedNs = System.nanoTime() - startNs;
+            cpuNs = ProcessCpu.withoutCompilerNs() - startCpuNs;
+        }
+
         /** Returns the CPU time per acknowledged record, or 0 if none was sent. */
         public double cpuMicrosPerRecord() {
-            return records == 0 ? 0 : cpuNs() / 1e3 / records;
+            return records == 0 ? 0 : cpuNs / 1e3 / records;
         }
 
         /** Returns each broker's use of one core. */
         public double cpuPercentPerBroker() {
-            return 100.0 * cpuNs() / (System.nanoTime() - startNs) / benchmark.brokers;
+            return 100.0 * cpuNs / elapsedNs / benchmark.brokers;
         }
 
         /** Returns the live heap per partition and broker, after one record was written to each. */
         public double heapBytesPerPartition() {
             return benchmark.heapBytes;
         }
-
-        private long cpuNs() {
-            return ProcessCpu.withoutCompilerNs() - startCpuNs;
-        }
     }
 
     /** Creates the partitions and writes a record to each. */
     @Setup
     public void setUp() throws IOException, InterruptedException {
-        cluster = new BenchmarkCluster(brokers, /* isEmbedded= */ false);
+        cluster = new BenchmarkCluster(BenchmarkDirectory.preferringMemory(), brokers, /* isEmbedded= */ false);
         long emptyBytes = liveHeapBytes();
         topics = new String[(partitions - 1) / TOPIC_PARTITIONS + 1];
         for (int i = 0; i < topics.length; i++) {
@@ -117,10 +123,12 @@ public class ManyPartitionsBenchmark {
             int count = Math.min(TOPIC_PARTITIONS, partitions - i * TOPIC_PARTITIONS);
             cluster.client().admin().createTopic(topics[i], count, brokers, brokers);
         }
+        // A producer that retries while the logs are created would slow their creation, and could time out.
+        awaitInEveryLog("tidemark.replica");
         try (Producer first = cluster.client().producer()) {
             send(first, partitions);
         }
-        awaitReplicaFiles();
+        awaitInEveryLog("leader-epoch-checkpoint");
         heapBytes = (double) (liveHeapBytes() - emptyBytes) / partitions / brokers;
         producer = cluster.client().producer();
     }
@@ -156,16 +164,16 @@ public class ManyPartitionsBenchmark {
         }
     }
 
-    /** Waits for the last step of creating partitions, which the brokers do in the background. */
-    private void awaitReplicaFiles() throws InterruptedException {
+    /** Waits for a file that the brokers write and fsync in the background. */
+    private void awaitInEveryLog(String file) throws InterruptedException {
         long startNs = System.nanoTime();
         for (int broker = 1; broker <= brokers; broker++) {
             for (int i = 0; i < partitions; i++) {
                 Path log = cluster.dataDirectory(broker)
                         .resolve(topics[i / TOPIC_PARTITIONS] + "-" + i % TOPIC_PARTITIONS);
-                while (!Files.exists(log.resolve("tidemark.replica"))) {
+                while (!Files.exists(log.resolve(file))) {
                     if (System.nanoTime() - startNs > TimeUnit.MINUTES.toNanos(10)) {
-                        throw new IllegalStateException("timed out waiting for the replica metadata: directory=" + log);
+                        throw new IllegalStateException("timed out waiting for a file: file=" + log.resolve(file));
                     }
                     TimeUnit.MILLISECONDS.sleep(50);
                 }
@@ -173,8 +181,15 @@ public class ManyPartitionsBenchmark {
         }
     }
 
+    /** Takes the lower of two readings, since the brokers keep allocating and the JVM may skip a collection. */
     private static long liveHeapBytes() {
-        ManagementFactory.getMemoryMXBean().gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        long lowest = Long.MAX_VALUE;
+        for (int i = 0; i < 2; i++) {
+            ManagementFactory.getMemoryMXBean().gc();
+            lowest = Math.min(
+                    lowest,
+                    ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+        }
+        return lowest;
     }
 }

@@ -81,8 +81,8 @@ final class ClusterRounds {
                 switch (type) {
                     case KAFKA -> 70;
                     case JRAFT -> 40;
-                    case TIDEMARK_TCP, TIDEMARK_TLS -> 25;
-                    case TIDEMARK_EMBEDDED, TIDEMARK_ONE_JVM -> 18;
+                    case TIDEMARK_TCP, TIDEMARK_TLS, TIDEMARK_EMBEDDED -> 48;
+                    case TIDEMARK_ONE_JVM -> 18;
                     case AERON -> 12;
                 });
     }

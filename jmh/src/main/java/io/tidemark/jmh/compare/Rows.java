@@ -285,8 +285,8 @@ final class Rows {
     private static Source manyPartitions(String method, int partitions, int brokers) {
         return new Source.Jmh(
                 "ManyPartitionsBenchmark." + method,
-                brokers == 1 ? 4 : 6,
-                3,
+                method.equals("idle") ? 6 : brokers == 1 ? 10 : 17,
+                5,
                 1000,
                 List.of("partitions=" + partitions, "brokers=" + brokers));
     }
