@@ -7,6 +7,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.metrics.Metric;
+import io.tidemark.security.Principal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -180,7 +181,8 @@ public final class Broker implements AutoCloseable {
      * consumers read its segments in place, without a socket. For all others the client uses the network. Ordering and
      * idempotence hold when leadership moves, and callbacks run on the client's own thread.
      *
-     * <p>Each call opens a new client with one thread. Closing the broker closes its embedded clients.
+     * <p>Each call opens a new client with one thread. Closing the broker closes its embedded clients. This broker's
+     * authorizer does not apply to them.
      *
      * @param clientConfig the client's settings
      * @return a new client
@@ -188,6 +190,17 @@ public final class Broker implements AutoCloseable {
      */
     public Client client(ClientConfig clientConfig) {
         return clients.open(Objects.requireNonNull(clientConfig, "clientConfig"));
+    }
+
+    /**
+     * Opens an embedded client that has only the given principal's rights on this broker. Other brokers identify it by
+     * the security settings of its configuration, never as this broker.
+     *
+     * @throws IllegalStateException if the broker is closed
+     */
+    public Client client(ClientConfig clientConfig, Principal principal) {
+        return clients.open(
+                Objects.requireNonNull(clientConfig, "clientConfig"), Objects.requireNonNull(principal, "principal"));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneProxy;
+import io.tidemark.security.Principal;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.LoginTransport;
@@ -13,6 +14,7 @@ import io.tidemark.transport.TransportFactory;
 import io.tidemark.transport.local.LocalTransport;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Opens a broker's in-process clients and closes them before the broker stops. Thread-safe. */
 final class EmbeddedClients {
@@ -30,17 +32,22 @@ final class EmbeddedClients {
         this.brokerNetwork = SystemSeams.withLogin(NettyTransport.factory(security.tls()), broker, security);
     }
 
-    synchronized Client open(ClientConfig config) {
+    Client open(ClientConfig config) {
+        return open(config, null);
+    }
+
+    /** A client with a principal never borrows the broker's identity, which has all rights on other brokers. */
+    synchronized Client open(ClientConfig config, @Nullable Principal principal) {
         if (closed) {
             throw new IllegalStateException(
                     "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
         }
         clients.removeIf(TidemarkClient::hasStopped);
-        TransportFactory network = config.security().equals(SecurityConfig.none())
+        TransportFactory network = principal == null && config.security().equals(SecurityConfig.none())
                 ? brokerNetwork
                 : LoginTransport.ofClient(config.security(), SystemSeams.nanoClock());
         TransportFactory transports =
-                name -> new LocalTransport(network.open(name), broker.advertisedHost(), port, proxies);
+                name -> new LocalTransport(network.open(name), broker.advertisedHost(), port, proxies, principal);
         TidemarkClient client = TidemarkClient.embedded(broker.advertisedHost(), port, config, transports);
         clients.add(client);
         return client;

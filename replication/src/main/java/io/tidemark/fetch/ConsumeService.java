@@ -200,7 +200,10 @@ public final class ConsumeService {
         for (int i = 0; i < size; i++) {
             ParkedConsume consume = parked.get(i);
             Requester requester = consume.requester;
-            if (requester == null || tryReply(consume, requester, partition, nowNs >= consume.deadlineNs)) {
+            if (requester == null
+                    || !requester.readmitConsume(
+                            consume.correlationId, partition.log.partition().topic())
+                    || tryReply(consume, requester, partition, nowNs >= consume.deadlineNs)) {
                 if (requester != null) {
                     unpark(consume, requester);
                 }

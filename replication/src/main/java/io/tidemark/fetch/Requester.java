@@ -14,4 +14,9 @@ public interface Requester {
 
     /** Schedules a flush of the connection at the end of the batch of events. */
     void onSent();
+
+    /** Checks the right to a parked read again. If it was revoked, sends the reply and returns false. */
+    default boolean readmitConsume(long correlationId, String topic) {
+        return true;
+    }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -34,7 +35,9 @@ final class GroupExchange {
         if (!replied) {
             replied = true;
             source.onUnparked();
-            GroupCodec.encode(writer, correlationId, reply);
+            Caller caller = source.caller();
+            GroupCodec.encode(
+                    writer, correlationId, caller == null ? reply : GroupAuthorization.filter(caller, request, reply));
             source.send(writer.buffer(), 0, writer.length());
         }
     }

@@ -5,6 +5,7 @@ import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
+import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
@@ -45,12 +46,18 @@ final class GroupService {
     /** Returns false if the request must go to this broker's controller, which creates the groups topic. */
     boolean onRequest(InboundConnection source, GroupRequestDecoder message) {
         GroupRequest request = GroupCodec.decode(message);
+        Caller caller = source.caller();
+        String denial = caller == null || request == null
+                ? null
+                : GroupAuthorization.check(caller, request, context.image().get());
         GroupReply reply;
         if (request == null || request.groupsPartition() < 0 || request.groupsPartition() >= GroupsTopic.PARTITIONS) {
             reply = GroupReply.of(
                     ErrorCode.INVALID_REQUEST,
                     "unknown group operation or partition: operation=" + message.operation() + ", groupsPartition="
                             + message.groupsPartition());
+        } else if (denial != null) {
+            reply = GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
         } else if (source.isOverfull()) {
             reply = GroupReply.of(ErrorCode.BACK_PRESSURE, ErrorCode.BACK_PRESSURE.text());
         } else {
@@ -63,6 +70,10 @@ final class GroupService {
                 }
             }
             reply = redirect(request);
+            if (reply == null && caller != null && request instanceof GroupRequest.ListGroups) {
+                // Listing needs no right, so it must not create the groups topic.
+                reply = GroupReply.OK;
+            }
         }
         if (reply != null) {
             GroupCodec.encode(writer, message.correlationId(), reply);

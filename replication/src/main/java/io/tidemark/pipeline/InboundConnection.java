@@ -4,6 +4,7 @@ import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.Pausable;
 import io.tidemark.fetch.Requester;
 import io.tidemark.security.Principal;
+import io.tidemark.security.internal.Caller;
 import io.tidemark.security.internal.ScramServer;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
@@ -35,6 +36,7 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     private int broker = -1;
     private long incarnation = -1;
     private @Nullable FetchSession session;
+    private @Nullable RequestAuthorization authorization;
     private int peerVersion;
     private int pending;
     private int pauses;
@@ -110,6 +112,26 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
 
     void peerVersion(int version) {
         peerVersion = version;
+    }
+
+    void restrict(RequestAuthorization checks) {
+        authorization = checks;
+    }
+
+    /** Returns null if the peer is not subject to an authorizer. */
+    @Nullable
+    Caller caller() {
+        return authorization == null ? null : authorization.caller();
+    }
+
+    /** Returns false if the request was denied and has its reply. */
+    boolean authorize(Frame frame) {
+        return authorization == null || authorization.admit(frame);
+    }
+
+    @Override
+    public boolean readmitConsume(long correlationId, String topic) {
+        return authorization == null || authorization.admitConsume(correlationId, topic);
     }
 
     boolean isClosed() {

@@ -8,6 +8,9 @@ import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.MetadataReplyEncoder;
@@ -23,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class MetadataReplies {
     private MetadataReplies() {}
 
-    static void encode(MessageWriter writer, MetadataRequestDecoder request, ClusterImage image) {
+    static void encode(
+            MessageWriter writer, MetadataRequestDecoder request, ClusterImage image, @Nullable Caller caller) {
         MetadataReplyEncoder reply = writer.metadataReply();
         reply.correlationId(request.correlationId())
                 .code(ErrorCode.NONE.code())
@@ -46,17 +50,28 @@ final class MetadataReplies {
         for (MetadataRequestDecoder.TopicsDecoder topic : request.topics()) {
             names.add(topic.name());
         }
-        if (names.isEmpty()) {
+        boolean isListing = names.isEmpty();
+        if (isListing) {
             for (TopicState topic : image.topics()) {
-                // Clients of version 0 would list the internal topic as a user topic.
-                if (!topic.isInternal() || request.actingVersion() > 0) {
+                // Clients of version 0 would list the internal topic as a user topic. Later clients need to know
+                // that it exists, to list groups, so they get at least its name.
+                if (topic.isInternal() ? request.actingVersion() > 0 : isVisible(caller, topic.name(), false)) {
                     names.add(topic.name());
                 }
             }
         }
         MetadataReplyEncoder.TopicsEncoder topics = reply.topicsCount(names.size());
         for (String name : names) {
-            encode(topics.next(), name, image.topic(name).orElse(null), image);
+            TopicState topic = image.topic(name).orElse(null);
+            if (isVisible(caller, name, !isListing && topic != null)) {
+                encode(topics.next(), name, topic, image);
+            } else {
+                // Clients of version 0 would retry any other code until they time out.
+                encodeFailure(
+                        topics.next(),
+                        name,
+                        request.actingVersion() > 0 ? ErrorCode.AUTHORIZATION_FAILED : ErrorCode.UNKNOWN_TOPIC);
+            }
         }
         reply.clusterId(image.clusterId());
     }
@@ -67,10 +82,7 @@ final class MetadataReplies {
             // Until a controller is known the topics may not be loaded, so the topic might exist.
             boolean isIncomplete = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
             ErrorCode code = isIncomplete ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
-            topics.code(code.code()).topicIdHigh(0).topicIdLow(0);
-            topics.partitionsCount(0);
-            topics.settingsCount(0);
-            topics.name(name);
+            encodeFailure(topics, name, code);
             return;
         }
         topics.code(ErrorCode.NONE.code())
@@ -148,5 +160,21 @@ final class MetadataReplies {
             case REPLICATED, FSYNCING -> 0;
             case FSYNCED -> 1;
         };
+    }
+
+    private static boolean isVisible(@Nullable Caller caller, String topic, boolean logDenial) {
+        if (caller == null) {
+            return true;
+        }
+        return logDenial
+                ? caller.check(Right.DESCRIBE, ResourceType.TOPIC, topic) == null
+                : caller.maySee(ResourceType.TOPIC, topic);
+    }
+
+    private static void encodeFailure(MetadataReplyEncoder.TopicsEncoder topics, String name, ErrorCode code) {
+        topics.code(code.code()).topicIdHigh(0).topicIdLow(0);
+        topics.partitionsCount(0);
+        topics.settingsCount(0);
+        topics.name(name);
     }
 }

@@ -6,6 +6,8 @@ import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.Principal;
+import io.tidemark.security.internal.AccessControl;
+import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -93,6 +95,9 @@ final class RequestDispatcher {
             onHello(source, frame, event);
             return;
         }
+        if (!source.authorize(frame)) {
+            return;
+        }
         switch (template) {
             case ProduceRequestDecoder.TEMPLATE_ID -> onProduce(source, frame, event);
             case ConditionalProduceRequestDecoder.TEMPLATE_ID -> onConditionalProduce(source, frame, event);
@@ -134,9 +139,7 @@ final class RequestDispatcher {
             throw new WireFormatException(
                     "invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
         }
-        String unauthenticated = authentication.identify(source);
-        if (unauthenticated != null) {
-            replyToHello(source, ErrorCode.AUTHENTICATION_FAILED, unauthenticated);
+        if (!checkIdentity(source, role)) {
             return;
         }
         ConnectionHandoff.Endpoint endpoint = context.handoff().endpoint(laneIndex);
@@ -172,6 +175,9 @@ final class RequestDispatcher {
         } else if (!source.connection().admit(role != Role.CLIENT)) {
             code = ErrorCode.BACK_PRESSURE;
             message = "too many client connections; close clients, or raise max.connections or max.connections.per.ip";
+        } else if (restrict(source)) {
+            // The client needs its name for denials whose reply has no message.
+            message = source.principal().name();
         }
         replyToHello(source, code, message);
         if (code != ErrorCode.NONE) {
@@ -184,6 +190,38 @@ final class RequestDispatcher {
             event.type = EventType.PEER_DEAD;
             event.replica = new Replica(broker, incarnation - 1);
         }
+    }
+
+    /** Rejects a Hello without the required authentication, or with a role that its principal may not have. */
+    private boolean checkIdentity(InboundConnection source, Role role) {
+        String unauthenticated = authentication.identify(source);
+        if (unauthenticated != null) {
+            replyToHello(source, ErrorCode.AUTHENTICATION_FAILED, unauthenticated);
+            return false;
+        }
+        AccessControl access = context.security().access();
+        if (role != Role.CLIENT && !access.mayActAsBroker(source.principal())) {
+            replyToHello(
+                    source,
+                    ErrorCode.AUTHORIZATION_FAILED,
+                    access.denyBroker(source.principal(), source.connection().remoteAddress()));
+            return false;
+        }
+        return true;
+    }
+
+    /** Subjects the connection's requests to the authorizer. Returns false if they need no checks. */
+    private boolean restrict(InboundConnection source) {
+        if (source.connection().isInProcess() && source.connection().peerPrincipal() == null) {
+            return false;
+        }
+        Caller caller = context.security()
+                .access()
+                .caller(source.principal(), source.connection().remoteAddress());
+        if (caller != null) {
+            source.restrict(new RequestAuthorization(source, caller, partitions, reader, writer));
+        }
+        return caller != null;
     }
 
     /** Even a rejection names this incarnation, because a probe takes any other as evidence of a death. */
@@ -322,7 +360,7 @@ final class RequestDispatcher {
         MetadataRequestDecoder request =
                 reader.metadataRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         ClusterImage image = context.image().get();
-        MetadataReplies.encode(writer, request, image);
+        MetadataReplies.encode(writer, request, image, source.caller());
         source.send(writer.buffer(), 0, writer.length());
     }
 

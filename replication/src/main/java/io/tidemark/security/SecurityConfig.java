@@ -14,6 +14,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -205,7 +206,38 @@ public final class SecurityConfig {
         }
     }
 
+    /** Returns the authorizer instance. */
+    public Optional<Authorizer> authorizer() {
+        return SecuritySetting.AUTHORIZER.get(values);
+    }
+
+    /** Returns the name of an {@link Authorizer} class. */
+    public Optional<String> authorizerClassName() {
+        return SecuritySetting.AUTHORIZER_CLASS.get(values);
+    }
+
+    /** Returns the rules file of the built-in authorizer. */
+    public Optional<Path> rulesFile() {
+        return SecuritySetting.RULES_FILE.get(values);
+    }
+
+    /** Returns the principals that have all the rights of clients. */
+    public List<String> superUsers() {
+        return SecuritySetting.SUPER_USERS.get(values).orElse(List.of());
+    }
+
+    /** Returns the principals that may act as brokers. */
+    public List<String> brokerUsers() {
+        return SecuritySetting.BROKER_USERS.get(values).orElse(List.of());
+    }
+
     private void check(List<String> problems) {
+        if (Stream.of(authorizer(), authorizerClassName(), rulesFile())
+                        .filter(Optional::isPresent)
+                        .count()
+                > 1) {
+            problems.add("set only one of authorizer.rules.file, authorizer.class.name and an authorizer instance");
+        }
         checkLogin(problems);
         requires(SecuritySetting.KEY_STORE_PASSWORD, SecuritySetting.KEY_STORE, problems);
         requires(SecuritySetting.KEY_FILE, SecuritySetting.KEY_STORE, problems);
@@ -380,6 +412,43 @@ public final class SecurityConfig {
          */
         public Builder reloadInterval(Duration value) {
             return set(SecuritySetting.RELOAD_INTERVAL, value);
+        }
+
+        /**
+         * Sets the authorizer instance. The caller keeps ownership of it.
+         */
+        public Builder authorizer(Authorizer value) {
+            return set(SecuritySetting.AUTHORIZER, value);
+        }
+
+        /**
+         * Sets the name of an {@link Authorizer} class. It needs a public constructor without parameters.
+         * Key: {@code authorizer.class.name}.
+         */
+        public Builder authorizerClassName(String value) {
+            return set(SecuritySetting.AUTHORIZER_CLASS, value);
+        }
+
+        /**
+         * Sets the rules file of the built-in authorizer. Key: {@code authorizer.rules.file}.
+         */
+        public Builder rulesFile(Path value) {
+            return set(SecuritySetting.RULES_FILE, value);
+        }
+
+        /**
+         * Sets the principals that have all the rights of clients. Key: {@code super.users}.
+         */
+        public Builder superUsers(List<String> value) {
+            return set(SecuritySetting.SUPER_USERS, List.copyOf(value));
+        }
+
+        /**
+         * Sets the principals that may act as brokers. They also have all rights.
+         * Default empty, for this broker's own user name or else certificate subject. Key: {@code broker.users}.
+         */
+        public Builder brokerUsers(List<String> value) {
+            return set(SecuritySetting.BROKER_USERS, List.copyOf(value));
         }
 
         /**

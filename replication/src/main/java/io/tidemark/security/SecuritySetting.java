@@ -53,6 +53,11 @@ record SecuritySetting<T>(String key) {
     static final SecuritySetting<String> ENABLED_MECHANISMS = of("sasl.enabled.mechanisms", SecuritySetting::mechanism);
     static final SecuritySetting<Path> CREDENTIALS_FILE = of("sasl.credentials.file", SecuritySetting::path);
     static final SecuritySetting<Boolean> ALLOW_ANONYMOUS = of("security.allow.anonymous", SecuritySetting::bool);
+    static final SecuritySetting<Authorizer> AUTHORIZER = new SecuritySetting<>("authorizer");
+    static final SecuritySetting<String> AUTHORIZER_CLASS = of("authorizer.class.name", text -> text);
+    static final SecuritySetting<Path> RULES_FILE = of("authorizer.rules.file", SecuritySetting::path);
+    static final SecuritySetting<List<String>> SUPER_USERS = of("super.users", SecuritySetting::principals);
+    static final SecuritySetting<List<String>> BROKER_USERS = of("broker.users", SecuritySetting::principals);
     static final SecuritySetting<Duration> RELOAD_INTERVAL = of("security.reload.interval.ms", SecuritySetting::millis);
 
     /** The function throws IllegalArgumentException with a message that follows the key and quotes no secret. */
@@ -122,8 +127,21 @@ record SecuritySetting<T>(String key) {
         return Duration.ofMillis(Long.parseLong(text));
     }
 
+    /** Certificate subjects contain commas, so Kafka separates principals with semicolons. */
+    private static List<String> principals(String text) {
+        List<String> names = split(text, "(?<!\\\\);");
+        require(
+                names.stream().noneMatch(name -> name.matches("[^=]*,.*|.*,\\s*User:.*")),
+                "must be separated by semicolons: value=" + text);
+        return names;
+    }
+
     private static List<String> list(String text) {
-        return Arrays.stream(text.split(",", -1))
+        return split(text, ",");
+    }
+
+    private static List<String> split(String text, String separator) {
+        return Arrays.stream(text.split(separator, -1))
                 .map(String::strip)
                 .filter(item -> !item.isEmpty())
                 .toList();

@@ -19,7 +19,10 @@ public interface Connection {
     /** Returns the peer's {@code host:port}, for messages. */
     String remoteAddress();
 
-    /** Returns the subject of the verified client certificate, such as {@code CN=alice}, or null if there is none. */
+    /**
+     * Returns the subject of the verified client certificate, such as {@code CN=alice}, or the principal that an
+     * in-process connection was given. Null if there is none.
+     */
     default @Nullable String peerPrincipal() {
         return null;
     }

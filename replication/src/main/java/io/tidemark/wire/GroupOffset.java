@@ -9,4 +9,9 @@ import java.util.UUID;
  * @param offset the next offset to read
  * @param leaderEpoch the epoch of the last batch read, or -1
  */
-public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {}
+public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
+    /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */
+    public static GroupOffset hidden(UUID topicId) {
+        return new GroupOffset("", topicId, -1, -1, -1, "");
+    }
+}

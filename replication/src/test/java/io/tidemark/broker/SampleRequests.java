@@ -127,7 +127,7 @@ final class SampleRequests {
         return written(Role.CLIENT);
     }
 
-    private Sample group(GroupRequest request) {
+    Sample group(GroupRequest request) {
         GroupCodec.encode(writer, 1, request);
         return written(Role.CLIENT);
     }

@@ -70,6 +70,15 @@ class DemoTest {
     }
 
     @Test
+    void shouldFailOverWithSecurityAndRejectOtherClients() {
+        CommandRun run =
+                CommandRun.of("demo", "--secure", "--coordination", "local", "--records", Integer.toString(RECORDS));
+        assertEquals(0, run.exitCode(), run.describe());
+        assertTrue(run.out().contains("anonymous client       rejected: "), run.describe());
+        assertTrue(run.out().contains("principal=CN=reader, right=WRITE, topic=demo"), run.describe());
+    }
+
+    @Test
     void shouldRunOnEtcd() {
         CommandRun run = CommandRun.of(
                 "demo", "--coordination", "etcd", "--records", Integer.toString(RECORDS), "--kill", "leader");

@@ -29,6 +29,7 @@ import io.tidemark.pipeline.LaneContext;
 import io.tidemark.pipeline.LaneCounters;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.pipeline.LeaseRule;
+import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
     private final int portOverride;
     private final LogStore store;
+
     private final CountedCoordination coordination;
     private final MaintenanceAgent maintenance;
     private final ConductorAgent conductor;
@@ -99,7 +101,7 @@ public final class BrokerAgents {
                 seams.epochClock(),
                 seams.random(),
                 controllerSettings(config.controller()),
-                this::count,
+                () -> count(seams.security().access()),
                 monitor,
                 throttle));
         maintenance.eachCycle(nowNs -> {
@@ -227,9 +229,10 @@ public final class BrokerAgents {
         return portOverride == 0 ? boundPort : portOverride;
     }
 
-    private Map<String, Long> count() {
+    private Map<String, Long> count(AccessControl access) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
+        counters.put("requests.denied", access.denials());
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());
         return counters;
     }

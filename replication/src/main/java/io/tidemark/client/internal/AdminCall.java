@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.transport.Frame;
@@ -74,6 +75,8 @@ final class AdminCall extends Call<AdminReply> {
         } else if (code == ErrorCode.UNKNOWN_TOPIC) {
             // The controller's topic list is authoritative.
             fail(new UnknownTopicException(message));
+        } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            fail(new AuthorizationException(message));
         } else if (code.retriable()) {
             metadata.refresh();
             retry(code, code + ": " + message);
@@ -96,6 +99,7 @@ final class AdminCall extends Call<AdminReply> {
                     NO_CHANGE,
                     BACK_PRESSURE,
                     UNSUPPORTED_VERSION,
+                    AUTHORIZATION_FAILED,
                     WRONG_CLUSTER -> true;
             default -> false;
         };

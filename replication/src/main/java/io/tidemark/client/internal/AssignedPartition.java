@@ -56,6 +56,7 @@ final class AssignedPartition {
     private boolean fetchTopicGone;
     private boolean fetchInFlight;
     private boolean fetchStopped;
+    private boolean fetchDenied;
     private long fetchAtNs;
     private @Nullable UUID fetchTopicId;
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
@@ -207,11 +208,12 @@ final class AssignedPartition {
     }
 
     boolean wantsCommittedOffset() {
-        return fetchOffset == COMMITTED && !fetchStopped;
+        return fetchOffset == COMMITTED && !fetchStopped && !fetchDenied;
     }
 
     /** Starts timing the wait for a successful reply, unless that is being timed already. */
     void fetchDue(long nowNs) {
+        fetchDenied = false;
         if (!fetchWaiting) {
             fetchWaiting = true;
             fetchWaitingSinceNs = nowNs;
@@ -246,6 +248,13 @@ final class AssignedPartition {
         }
         fetchInFlight = false;
         return true;
+    }
+
+    /** Suspends all requests for the partition, including those for its committed offset. */
+    void fetchDeniedUntil(long atNs) {
+        fetchDenied = true;
+        fetchWaiting = false;
+        fetchAtNs = atNs;
     }
 
     void fetchLater(long atNs) {

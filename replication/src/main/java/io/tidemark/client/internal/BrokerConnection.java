@@ -351,6 +351,7 @@ final class BrokerConnection implements ConnectionHandler {
             drop(rejection);
             return;
         }
+        cluster.onPrincipal(reply.message());
         peerVersion = reply.actingVersion();
         final boolean hasLimit = reply.batchBytesMax() > 0;
         batchBytesMax = hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;

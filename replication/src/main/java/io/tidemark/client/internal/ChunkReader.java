@@ -1,6 +1,7 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.AuthenticationException;
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
@@ -92,7 +93,7 @@ final class ChunkReader {
             assignment.seek(partition, AssignedPartition.startOf(policy));
         } else if (resets && failure instanceof RecordsLostException lost) {
             assignment.seek(partition, lost.fromOffset());
-        } else if (failure instanceof AuthenticationException) {
+        } else if (failure instanceof AuthenticationException || failure instanceof AuthorizationException) {
             // The fetcher reports it again for as long as it lasts.
             throw failure;
         } else {

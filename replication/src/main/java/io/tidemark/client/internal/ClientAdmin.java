@@ -11,6 +11,8 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
@@ -283,6 +285,9 @@ final class ClientAdmin implements Admin {
             }
         }
         final ErrorCode code = reply.failures().getOrDefault(name, ErrorCode.UNKNOWN_TOPIC);
+        if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            throw context.metadata().denial(Right.DESCRIBE, ResourceType.TOPIC, name);
+        }
         throw code == ErrorCode.UNKNOWN_TOPIC
                 ? new UnknownTopicException("unknown topic: topic=" + name + "; check its name"
                         + context.agent().cluster().warning())

@@ -134,7 +134,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         final Context made = new Context(
                 this,
                 connections,
-                new Metadata(),
+                new Metadata(cluster::principal),
                 new Calls(connections),
                 Deadlines.durationNs(config.requestTimeout()),
                 clocks);

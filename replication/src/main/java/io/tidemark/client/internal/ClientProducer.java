@@ -3,6 +3,7 @@ package io.tidemark.client.internal;
 import static io.tidemark.client.internal.DeferredSends.copy;
 
 import io.tidemark.client.AppendCondition;
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.OffsetCallback;
@@ -16,6 +17,8 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.RecordHeaders;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -406,7 +409,7 @@ final class ClientProducer implements Producer {
         return keyLength + valueLength + headersBytes;
     }
 
-    /** Returns the record's queue. If the topic is unknown, fails the callback and returns null. */
+    /** Returns the record's queue. If the topic is unknown or denied, fails the callback and returns null. */
     private @Nullable PartitionQueue route(
             String topic, long partition, @Nullable Object key, long keyHash, OffsetCallback callback) {
         Objects.requireNonNull(callback, "callback");
@@ -421,6 +424,10 @@ final class ClientProducer implements Producer {
             } catch (UnknownTopicException e) {
                 agent.metrics().onSendFailed(1);
                 callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, e);
+                return null;
+            } catch (AuthorizationException e) {
+                callback.onOffset(
+                        topic, -1, RecordPosition.NO_OFFSET, metadata.denial(Right.WRITE, ResourceType.TOPIC, topic));
                 return null;
             }
             queues = topics.computeIfAbsent(

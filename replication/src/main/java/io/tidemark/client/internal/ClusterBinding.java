@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.security.Principal;
 import io.tidemark.text.LogText;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,10 +19,23 @@ final class ClusterBinding {
     private final Map<HostPort, String> foreignIds = new LinkedHashMap<>();
     private String clusterId = "";
     private volatile String warning = "";
+    private volatile Principal principal = Principal.ANONYMOUS;
 
     /** The cluster id; empty until the client is bound. */
     String clusterId() {
         return clusterId;
+    }
+
+    /** Returns the name by which the brokers know the client. Thread-safe. */
+    Principal principal() {
+        return principal;
+    }
+
+    /** Only brokers that have an authorizer report a name. */
+    void onPrincipal(String name) {
+        if (!name.isEmpty()) {
+            principal = new Principal(name);
+        }
     }
 
     /** Binds the client, unless it is bound already. */

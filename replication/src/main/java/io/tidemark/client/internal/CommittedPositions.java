@@ -4,6 +4,7 @@ import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import java.util.ArrayList;
@@ -56,11 +57,18 @@ final class CommittedPositions {
                     offsets.get(new TopicPartition(partition.topic(), partition.partition()));
             if (reply.code() != ErrorCode.NONE) {
                 fetcher.onError(partition, reply.code(), reply.message());
+            } else if (committed == null && isHidden(partition, reply)) {
+                fetcher.onTopicDenied(partition);
             } else if (committed == null) {
                 partition.fetchedTo(fallback);
             } else {
                 fetcher.startAt(partition, committed.offset(), committed.leaderEpoch());
             }
         }
+    }
+
+    private static boolean isHidden(AssignedPartition partition, GroupReply reply) {
+        return partition.fetchTopicId() != null
+                && reply.offsets().contains(GroupOffset.hidden(partition.fetchTopicId()));
     }
 }

@@ -1,11 +1,14 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.OffsetMismatchException;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -85,19 +88,24 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
         metadata.add(batch.topic());
         final UUID required =
                 openAttempts > 0 ? sentTopicId : batch.condition().topicId().orElse(null);
-        final int partitions = metadata.isGone(batch.topic()) ? 0 : view.partitionCount(batch.topic());
+        final int partitions = metadata.isGone(batch.topic()) || metadata.isDenied(batch.topic())
+                ? 0
+                : view.partitionCount(batch.topic());
         if (batch.partition() < partitions && (required == null || required.equals(route.topicId()))) {
             return true;
         }
         metadata.refresh();
         if (metadataMark < 0) {
             metadataMark = metadata.mark();
-        } else if (metadata.refreshesSince(metadataMark) >= REFRESHES_MAX) {
+        } else if (metadata.refreshesSince(metadataMark) >= (metadata.isDenied(batch.topic()) ? 1 : REFRESHES_MAX)) {
             if (view.topic(batch.topic()) == null) {
                 metadata.remove(batch.topic());
             }
-            fail(new UnknownTopicException("unknown topic or partition, or the topic was re-created: " + batch
-                    + ", partitions=" + partitions));
+            fail(
+                    metadata.isDenied(batch.topic())
+                            ? metadata.denial(Right.WRITE, ResourceType.TOPIC, batch.topic())
+                            : new UnknownTopicException("unknown topic or partition, or the topic was re-created: "
+                                    + batch + ", partitions=" + partitions));
         }
         return false;
     }
@@ -164,6 +172,10 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
             }
             case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
                 retryAfterRefresh(code, text);
+            case AUTHORIZATION_FAILED -> {
+                openAttempts--;
+                fail(new AuthorizationException(text));
+            }
             default -> {
                 openAttempts--;
                 if (code.retriable()) {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
@@ -96,6 +97,8 @@ final class DeleteRecordsCall extends Call<Long> {
             retry(
                     ErrorCode.REQUEST_TIMED_OUT,
                     "waiting for replicas: broker=" + broker + ", logStartOffset=" + reply.logStartOffset());
+        } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            fail(new AuthorizationException(reply.message()));
         } else if (code.retriable()) {
             retry(code, code + ": " + reply.message());
         } else {

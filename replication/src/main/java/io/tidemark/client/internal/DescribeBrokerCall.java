@@ -1,5 +1,7 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -52,7 +54,9 @@ final class DescribeBrokerCall extends Call<Map<String, Long>> {
         final DescribeBrokerReplyDecoder reply =
                 messages.describeBrokerReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
-        if (code != ErrorCode.NONE) {
+        if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            fail(metadata.denial(Right.DESCRIBE, ResourceType.CLUSTER, ""));
+        } else if (code != ErrorCode.NONE) {
             retry(code, code + ": " + code.text());
         } else if (reply.brokerId() != broker) {
             metadata.refresh();

@@ -10,6 +10,8 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
@@ -159,6 +161,11 @@ final class Fetcher {
     }
 
     private boolean fetch(AssignedPartition partition) {
+        if (context.metadata().isDenied(partition.topic())) {
+            context.metadata().refresh();
+            onTopicDenied(partition);
+            return false;
+        }
         final LeaderRoute route = partition.fetchRoute();
         final BrokerConnection connection =
                 route.find(context.metadata().view(), context.connections(), partition.topic(), partition.partition());
@@ -275,6 +282,8 @@ final class Fetcher {
                     partition,
                     partition.fetchOffset() == AssignedPartition.END ? reply.endOffset() : reply.logStartOffset(),
                     FetchedEpochs.NO_EPOCH);
+        } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            onTopicDenied(partition);
         } else {
             onError(partition, code, code.text());
         }
@@ -372,6 +381,8 @@ final class Fetcher {
             lastFailure = code + ": " + text;
             context.agent().metrics().onFetchRetried();
             partition.fetchLater(Deadlines.after(nowNs, RETRY_PAUSE_NS));
+        } else if (AccessFailures.includes(code)) {
+            onDenied(partition, AccessFailures.of(code, text));
         } else {
             stop(
                     partition,
@@ -382,6 +393,20 @@ final class Fetcher {
                                     + partition.fetchOffset() + ", code=" + code + ", text="
                                     + (text.isEmpty() ? code.text() : text),
                             null));
+        }
+    }
+
+    void onTopicDenied(AssignedPartition partition) {
+        onDenied(partition, context.metadata().denial(Right.READ, ResourceType.TOPIC, partition.topic()));
+    }
+
+    /** Makes a poll throw, and tries again later, because the right may be granted. */
+    private void onDenied(AssignedPartition partition, TidemarkException denial) {
+        context.agent().metrics().onConsumeFailed();
+        partition.fetchDeniedUntil(Deadlines.after(nowNs, REJECTION_INTERVAL_NS));
+        if (partition.chunks().get() <= CHUNKS_MAX) {
+            partition.chunks().incrementAndGet();
+            chunks.add(FetchedChunk.failed(partition, denial));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.MemberDescription;
 import io.tidemark.client.OffsetAndMetadata;
@@ -39,8 +40,9 @@ final class GroupAdmin {
     }
 
     List<String> list() {
-        // Any group request would create the groups topic.
-        if (metadata().topics().stream().noneMatch(topic -> GroupsTopic.hasId(topic.topicId()))) {
+        // Any group request would create the groups topic. It is listed as a failure if the client may not see it.
+        final MetadataReplyReader all = metadata();
+        if (all.failures().isEmpty() && all.topics().stream().noneMatch(topic -> GroupsTopic.hasId(topic.topicId()))) {
             return List.of();
         }
         return IntStream.range(0, GroupsTopic.PARTITIONS)
@@ -173,6 +175,9 @@ final class GroupAdmin {
     }
 
     private static TidemarkException rejection(GroupRequest request, GroupReply reply) {
+        if (reply.code() == ErrorCode.AUTHORIZATION_FAILED) {
+            return new AuthorizationException(reply.message());
+        }
         // The coordinator treats an admin's commit to an active group as that of an unknown member.
         if (reply.code() == ErrorCode.UNKNOWN_MEMBER_ID || reply.code() == ErrorCode.NON_EMPTY_GROUP) {
             return new TidemarkException(

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
@@ -184,6 +185,12 @@ final class GroupMember {
     }
 
     private void sendJoin() {
+        final AuthorizationException denial = watched.denial();
+        if (denial != null) {
+            leave();
+            fail(denial);
+            return;
+        }
         // With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance.
         final byte[] subscription = ConsumerProtocol.encodeSubscription(topics, watched.remember() + forcedRebalances);
         state = State.JOINING;
@@ -256,6 +263,7 @@ final class GroupMember {
                     prepare();
                 }
             }
+            case AUTHENTICATION_FAILED, AUTHORIZATION_FAILED -> fail(AccessFailures.of(reply.code(), reply.message()));
             case UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION -> onRemoved(reply);
             default -> {
                 if (!reply.code().retriable() && reply.code() != ErrorCode.INTERNAL) {
@@ -346,13 +354,15 @@ final class GroupMember {
         }
     }
 
-    /** Keeps the member id, so that a fenced static member stays fenced and does not displace its successor. */
     private void fail(GroupReply reply) {
+        fail(new TidemarkException(reply.code(), "cannot be a group member: " + requests.describe(reply), null));
+    }
+
+    /** Keeps the member id, so that a fenced static member stays fenced and does not displace its successor. */
+    private void fail(TidemarkException failure) {
         stop();
         joinAtNs = Deadlines.after(nowNs, FAILURE_BACKOFF_NS);
-        publish(new Lost(
-                join,
-                new TidemarkException(reply.code(), "cannot be a group member: " + requests.describe(reply), null)));
+        publish(new Lost(join, failure));
     }
 
     private void publish(Event event) {

@@ -112,6 +112,10 @@ final class GroupRequests {
         final ErrorCode code = reply.code();
         if (code == ErrorCode.NONE) {
             queued.finish(reply, null);
+        } else if (AccessFailures.includes(code)) {
+            final TidemarkException denial = AccessFailures.of(code, reply.message());
+            final boolean maybeStored = queued.request instanceof GroupRequest.Commit && done.wasRetried();
+            queued.finish(reply, maybeStored ? denial.withUnknownOutcome() : denial);
         } else if (queued.request instanceof GroupRequest.Commit) {
             final String text = "the commit failed: " + describe(reply);
             queued.finish(

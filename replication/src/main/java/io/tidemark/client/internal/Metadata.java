@@ -1,5 +1,10 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
+import io.tidemark.security.Principal;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Denials;
 import io.tidemark.wire.ErrorCode;
 import java.util.Collections;
 import java.util.HashMap;
@@ -7,6 +12,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Refreshes the client's metadata on demand and every minute. Client thread only, except for {@link #view()}. */
@@ -22,6 +28,8 @@ final class Metadata {
 
     private final Set<String> topics = new HashSet<>();
     private final Map<String, Integer> misses = new HashMap<>();
+    private final Set<String> denied = new HashSet<>();
+    private final Supplier<Principal> principal;
     private volatile MetadataSnapshot view = MetadataSnapshot.EMPTY;
     private @Nullable MetadataCall call;
     private long refreshAtAgeNs;
@@ -29,6 +37,10 @@ final class Metadata {
     private long completed;
     private long waitingSinceNs;
     private long askedAtNs;
+
+    Metadata(Supplier<Principal> principal) {
+        this.principal = principal;
+    }
 
     MetadataSnapshot view() {
         return view;
@@ -94,6 +106,16 @@ final class Metadata {
         return misses.getOrDefault(topic, 0);
     }
 
+    /** Returns whether the last reply about the topic said that the client has no right on it. */
+    boolean isDenied(String topic) {
+        return denied.contains(topic);
+    }
+
+    /** Returns the exception for a denial whose reply has no message. Thread-safe. */
+    AuthorizationException denial(Right right, ResourceType type, String name) {
+        return new AuthorizationException(Denials.text(principal.get(), right, type, name));
+    }
+
     /** Stops refreshing a topic that does not exist. */
     void remove(String topic) {
         topics.remove(topic);
@@ -101,7 +123,15 @@ final class Metadata {
     }
 
     void update(MetadataReplyReader reply) {
+        denied.retainAll(topics);
+        reply.topics().forEach(topic -> denied.remove(topic.name()));
         reply.failures().forEach((topic, code) -> {
+            if (code == ErrorCode.AUTHORIZATION_FAILED) {
+                denied.add(topic);
+                misses.remove(topic);
+            } else {
+                denied.remove(topic);
+            }
             if (code == ErrorCode.UNKNOWN_TOPIC) {
                 misses.merge(topic, 1, Integer::sum);
             }

@@ -47,7 +47,9 @@ final class MetadataCall extends Call<MetadataReplyReader> {
     @Override
     void decode(MessageReader messages, Frame frame) {
         final MetadataReplyReader reply = MetadataReplyReader.read(messages, frame);
-        if (reply.code() == ErrorCode.NONE && !reply.failures().isEmpty() && insistLeft > 0) {
+        if (reply.code() == ErrorCode.NONE
+                && insistLeft > 0
+                && reply.failures().values().stream().anyMatch(code -> code != ErrorCode.AUTHORIZATION_FAILED)) {
             insistLeft--;
             retry(ErrorCode.UNKNOWN_TOPIC, "not known: topics=" + reply.failures());
         } else if (reply.code() == ErrorCode.NONE) {

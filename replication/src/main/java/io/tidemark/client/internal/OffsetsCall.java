@@ -3,6 +3,8 @@ package io.tidemark.client.internal;
 import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -75,6 +77,8 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
                     reply.foundOffset() < 0
                             ? null
                             : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp())));
+        } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
+            fail(metadata.denial(Right.DESCRIBE, ResourceType.TOPIC, name.topic()));
         } else if (code.retriable() || code == ErrorCode.INTERNAL) {
             metadata.refresh();
             retry(code, code + ": " + code.text());

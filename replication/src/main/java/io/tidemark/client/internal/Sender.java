@@ -1,12 +1,15 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.Acks;
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -129,7 +132,7 @@ final class Sender {
         for (int i = active.size() - 1; i >= 0; i--) {
             final PartitionQueue queue = active.get(i);
             if (timers) {
-                work += expire(queue) + failUnauthenticated(queue);
+                work += expire(queue) + failWithoutAccess(queue);
             }
             work += send(queue) + complete(queue);
             if (queue.unlist()) {
@@ -299,10 +302,17 @@ final class Sender {
     }
 
     /** Fails the waiting batches if their leader rejects the client, which retrying would not change. */
-    private int failUnauthenticated(PartitionQueue queue) {
+    private int failWithoutAccess(PartitionQueue queue) {
         final BrokerConnection leader =
                 queue.route().find(metadata.view(), connections, queue.topic(), queue.partition());
-        final TidemarkException failure = connections.authenticationFailure(leader, nowNs);
+        TidemarkException failure = connections.authenticationFailure(leader, nowNs);
+        if (failure == null && metadata.isDenied(queue.topic())) {
+            // The cached leader may be gone, so no reply would report the denial.
+            metadata.refresh();
+            if (metadata.refreshesSince(queue.metadataMark()) > 0) {
+                failure = metadata.denial(Right.WRITE, ResourceType.TOPIC, queue.topic());
+            }
+        }
         if (failure == null) {
             return 0;
         }
@@ -435,6 +445,11 @@ final class Sender {
                 checkRetries(queue, batch);
             }
             case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
+            case DENIED -> {
+                final TidemarkException denial = new AuthorizationException(text);
+                batch.fail(batch.maybeStored() ? denial.withUnknownOutcome() : denial);
+                gap(batch);
+            }
             case REJECTED -> {
                 final String message = "rejected by the broker: topic=" + queue.topic() + ", partition="
                         + queue.partition() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text);
@@ -540,6 +555,7 @@ final class Sender {
         RETRY_NOT_STORED,
         RETRY_MAYBE_STORED,
         SEQUENCE,
+        DENIED,
         REJECTED;
 
         static ReplyKind of(ErrorCode code) {
@@ -551,6 +567,7 @@ final class Sender {
                 case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
                     RETRY_MAYBE_STORED;
                 case OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER, STALE_PRODUCER_EPOCH -> SEQUENCE;
+                case AUTHORIZATION_FAILED -> DENIED;
                 default -> REJECTED;
             };
         }

@@ -3,6 +3,8 @@ package io.tidemark.client.internal;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
 import java.util.concurrent.CompletableFuture;
 
@@ -53,6 +55,13 @@ final class TopicWait {
         }
         final long refreshes = metadata.refreshesSince(mark);
         final boolean over = Deadlines.passed(nowNs, deadlineNs);
+        if (refreshes > 0 && metadata.isDenied(topic)) {
+            if (known == null) {
+                metadata.remove(topic);
+            }
+            result.completeExceptionally(metadata.denial(Right.DESCRIBE, ResourceType.TOPIC, topic));
+            return true;
+        }
         if (known != null && misses == 0) {
             final boolean isSettled = partition < known.partitions().size()
                     ? refreshes > 0 || over || nowNs - sinceNs >= CACHED_NS

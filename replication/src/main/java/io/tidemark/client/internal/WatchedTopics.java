@@ -1,6 +1,9 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,6 +46,16 @@ final class WatchedTopics {
             metadata.refreshNow();
         }
         return metadata.refreshesSince(mark) > 0;
+    }
+
+    /** Returns the failure for a topic on which the client has no right, or null. */
+    @Nullable
+    AuthorizationException denial() {
+        return topics.stream()
+                .filter(metadata::isDenied)
+                .findFirst()
+                .map(topic -> metadata.denial(Right.READ, ResourceType.TOPIC, topic))
+                .orElse(null);
     }
 
     int partitionCount(String topic) {

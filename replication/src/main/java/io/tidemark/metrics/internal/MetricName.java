@@ -22,6 +22,7 @@ public enum MetricName {
     BATCHES_APPENDED(COUNTER, "Batches appended as leader or follower"),
     ACKS_SENT(COUNTER, "Produce requests acknowledged"),
     PRODUCER_PAUSES(COUNTER, "Times that a connection was paused for a follower"),
+    REQUESTS_DENIED(COUNTER, "Requests denied by access control"),
     REQUESTS_REFUSED(COUNTER, "Requests rejected by back pressure"),
     FETCH_REPLIES(COUNTER, "Replies to followers"),
     ISR_SHRINKS(COUNTER, "ISR changes that removed members"),

@@ -15,12 +15,14 @@ public final class BrokerSecurity {
 
     private final SecurityConfig config;
     private final TlsEngines tls;
+    private final AccessControl access;
     private final @Nullable ReloadingUsers users;
     private final @Nullable LoginSource login;
 
     private BrokerSecurity(SecurityConfig config) {
         this.config = config;
         this.tls = TlsEngines.ofBroker(config);
+        this.access = new AccessControl(config, tls.ownSubjects());
         this.users = config.credentialsFile().map(ReloadingUsers::new).orElse(null);
         this.login = config.protocol().usesSasl() ? new LoginSource(config) : null;
         if (users != null && login != null && !login.current().prepareFor(users.current())) {
@@ -76,6 +78,10 @@ public final class BrokerSecurity {
         return config;
     }
 
+    public AccessControl access() {
+        return access;
+    }
+
     public TlsEngines tls() {
         return tls;
     }
@@ -111,6 +117,7 @@ public final class BrokerSecurity {
 
     /** Picks up changed files. An unusable file causes a warning and changes nothing. */
     public void reload() {
+        access.reload();
         tls.reload();
         if (users != null) {
             users.reload();

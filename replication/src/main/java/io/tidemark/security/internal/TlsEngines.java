@@ -9,6 +9,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -87,6 +88,12 @@ public final class TlsEngines {
 
     public boolean connectsWithTls() {
         return config.protocol().usesTls();
+    }
+
+    /** Returns the subjects of the certificates that this side can present. */
+    Set<String> ownSubjects() {
+        Material current = material;
+        return current == null ? Set.of() : current.files.subjects();
     }
 
     public SSLEngine newServerEngine() {

@@ -17,11 +17,15 @@ import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509KeyManager;
 
 /**
  * The contents of the configured TLS files at one moment. Methods throw IllegalArgumentException with the key and the
@@ -84,6 +88,23 @@ final class TlsFiles {
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
             throw unusable(KEY_STORE, config.keyStore(), e);
         }
+    }
+
+    Set<String> subjects() {
+        Set<String> subjects = new HashSet<>();
+        for (KeyManager manager : keyManagers()) {
+            if (manager instanceof X509KeyManager own) {
+                for (String algorithm : SIGNATURES.keySet()) {
+                    for (String alias :
+                            Objects.requireNonNullElse(own.getClientAliases(algorithm, null), new String[0])) {
+                        subjects.add(own.getCertificateChain(alias)[0]
+                                .getSubjectX500Principal()
+                                .getName());
+                    }
+                }
+            }
+        }
+        return subjects;
     }
 
     private static void checkKeys(KeyStore store, char[] password) throws GeneralSecurityException {

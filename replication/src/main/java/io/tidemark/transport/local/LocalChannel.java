@@ -15,6 +15,7 @@ final class LocalChannel {
     private static final int POOL_SIZE = 64;
 
     private final Transport client;
+    private final @Nullable String principal;
     private final Queue<LocalMessage> requestPool = new ManyToManyConcurrentArrayQueue<>(POOL_SIZE);
     private final Queue<LocalMessage> replyPool = new ManyToManyConcurrentArrayQueue<>(POOL_SIZE);
 
@@ -26,8 +27,14 @@ final class LocalChannel {
     private volatile boolean closedByClient;
     private volatile boolean closedByLane;
 
-    LocalChannel(Transport client) {
+    LocalChannel(Transport client, @Nullable String principal) {
         this.client = client;
+        this.principal = principal;
+    }
+
+    @Nullable
+    String principal() {
+        return principal;
     }
 
     LocalMessage newRequest() {

@@ -7,6 +7,7 @@ import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** One end of an in-process connection. Owned by one thread. */
 abstract class LocalConnection implements Connection {
@@ -77,5 +78,10 @@ abstract class LocalConnection implements Connection {
     @Override
     public boolean isInProcess() {
         return true;
+    }
+
+    @Override
+    public final @Nullable String peerPrincipal() {
+        return channel.principal();
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.transport.local;
 
+import io.tidemark.security.Principal;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Transport;
@@ -7,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The transport of an embedded client: connects to its own broker in process, and to all others over the network. */
 public final class LocalTransport implements Transport {
@@ -16,12 +18,24 @@ public final class LocalTransport implements Transport {
     private final Transport network;
     private final String localHost;
     private final int localPort;
+    private final @Nullable String principal;
     private final List<? extends LocalLane> lanes;
     private final List<ClientEnd> connections = new ArrayList<>();
     private long count;
 
     /** Takes over a network transport. Host and port are those that the local broker advertises. */
     public LocalTransport(Transport network, String localHost, int localPort, List<? extends LocalLane> lanes) {
+        this(network, localHost, localPort, lanes, null);
+    }
+
+    /** With a principal, in-process connections have its rights. Without one, they are trusted. */
+    public LocalTransport(
+            Transport network,
+            String localHost,
+            int localPort,
+            List<? extends LocalLane> lanes,
+            @Nullable Principal principal) {
+        this.principal = principal == null ? null : principal.name();
         this.network = network;
         this.localHost = localHost;
         this.localPort = localPort;
@@ -33,7 +47,7 @@ public final class LocalTransport implements Transport {
         if (port != localPort || !host.equals(localHost)) {
             return network.connect(host, port, timeoutNs, handler);
         }
-        ClientEnd connection = new ClientEnd(new LocalChannel(network), count++, lanes, handler);
+        ClientEnd connection = new ClientEnd(new LocalChannel(network, principal), count++, lanes, handler);
         connections.add(connection);
         network.wakeUp();
         return connection;

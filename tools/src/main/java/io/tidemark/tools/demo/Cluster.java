@@ -3,6 +3,8 @@ package io.tidemark.tools.demo;
 import io.tidemark.coordination.Coordination;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
 
 /**
  * The brokers of a run, with ids from 1, and their coordination service. Confined to the demo's thread, except for
@@ -10,7 +12,12 @@ import java.util.List;
  */
 interface Cluster extends AutoCloseable {
     /** Starts the coordination service and all brokers, and waits until they are ready. */
-    void start();
+    default void start() {
+        start(broker -> Map.of());
+    }
+
+    /** Starts the cluster with security settings, by broker id, which also apply to restarts. */
+    void start(IntFunction<Map<String, String>> security);
 
     List<Integer> brokers();
 

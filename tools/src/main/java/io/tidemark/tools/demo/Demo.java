@@ -8,6 +8,7 @@ import io.tidemark.tools.system.Terminal;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
@@ -89,19 +90,25 @@ final class Demo {
         Workload workload = options.embedded()
                 ? new EmbeddedWorkload(directory.path(), cluster, input, sent, printer)
                 : new RemoteWorkload(input, sent, printer);
-        cluster.start();
+        DemoSecurity security = options.secure()
+                ? new DemoSecurity(directory.path().resolve("security"), options.brokers(), printer)
+                : null;
+        cluster.start(security == null ? broker -> Map.of() : security::brokerSettings);
         directory.onUsed();
         try (Coordination coordination = cluster.openCoordination();
                 ClusterWatch watch = ClusterWatch.open(coordination, DemoRun.TOPIC)) {
             DemoRun run = new DemoRun(options, cluster, watch, input, sent, printer);
-            try (Client client = Client.connect(cluster.addresses())) {
+            Map<String, String> rejections;
+            try (Client client =
+                    security == null ? Client.connect(cluster.addresses()) : security.connect(cluster.addresses())) {
                 run.createTopics(client);
+                rejections = security == null ? Map.of() : security.checkRejections(cluster.addresses());
                 run.sendAll(workload, client);
                 run.readBack(client);
                 run.measureLatency(workload, client);
             }
             cluster.closeBrokers();
-            return run.finish();
+            return run.finish(rejections);
         }
     }
 }

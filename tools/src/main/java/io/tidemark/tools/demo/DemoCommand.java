@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  tidemark demo",
             "  tidemark demo --embedded --input access.log",
+            "  tidemark demo --secure",
             "  tidemark demo --kill all --keep /tmp/demo --json result.json",
             "  tidemark demo --coordination etcd",
             "  tidemark demo --coordination zk://localhost:2181/test --record-size 100"
@@ -68,6 +69,12 @@ public final class DemoCommand implements Callable<Integer> {
                     + " Broker.client(), and count the records that took the local path. A kill ends the host's"
                     + " producer too. Not with --coordination local.")
     private boolean embedded;
+
+    @Option(
+            names = "--secure",
+            description = "Use generated certificates, mutual TLS and access rules, and check that anonymous and"
+                    + " unauthorized clients are rejected.")
+    private boolean secure;
 
     @Mixin
     private SecurityOptions security = new SecurityOptions();
@@ -122,7 +129,8 @@ public final class DemoCommand implements Callable<Integer> {
                 kill,
                 Optional.ofNullable(keep),
                 Optional.ofNullable(json),
-                embedded);
+                embedded,
+                secure);
         List<String> problems = options.problems();
         if (!problems.isEmpty() && spec != null) {
             throw new ParameterException(spec.commandLine(), String.join("; ", problems));

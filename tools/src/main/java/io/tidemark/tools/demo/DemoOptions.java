@@ -25,7 +25,8 @@ record DemoOptions(
         KillMode kill,
         Optional<Path> keep,
         Optional<Path> json,
-        boolean embedded) {
+        boolean embedded,
+        boolean secure) {
     /** Records that must be in flight at the kill. */
     static final int IN_FLIGHT_MIN = 1_000;
 

@@ -60,6 +60,7 @@ final class DemoReport {
                 "commit latency",
                 "p50 " + number(result.latency().p50Micros()) + " µs, p99 "
                         + number(result.latency().p99Micros()) + " µs (one outstanding, acks ALL)");
+        result.rejections().forEach((client, reason) -> rows.put(client, "rejected: " + reason));
         rows.forEach((name, value) -> out.printf(Locale.ROOT, "%-22s %s%n", name, value));
         List<String> problems = result.problems();
         problems.forEach(problem -> out.println("FAILED: " + problem));
@@ -168,6 +169,9 @@ final class DemoReport {
             fields.put("ackedToKilledHosts", hosts.acknowledgedToKilled());
             fields.put("inDoubt", hosts.inDoubt());
         });
+        if (!result.rejections().isEmpty()) {
+            fields.put("rejectedClients", List.copyOf(result.rejections().keySet()));
+        }
         return fields;
     }
 

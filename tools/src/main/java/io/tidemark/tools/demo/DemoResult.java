@@ -2,6 +2,7 @@ package io.tidemark.tools.demo;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -18,7 +19,8 @@ record DemoResult(
         ClusterChanges cluster,
         Replicas replicas,
         CommitLatency latency,
-        Optional<Embedded> embedded) {
+        Optional<Embedded> embedded,
+        Map<String, String> rejections) {
     /**
      * The additional figures of a run with host processes.
      *

@@ -139,7 +139,7 @@ final class DemoRun {
     }
 
     /** Compares the replicas and builds the result. The brokers must be stopped. */
-    DemoResult finish() {
+    DemoResult finish(Map<String, String> rejections) {
         DemoResult.Replicas replicas = compareDirectories();
         printer.step(
                 "compared",
@@ -156,7 +156,8 @@ final class DemoRun {
                         leaderEpochBefore, leaderEpoch(), watch.isrShrinks(), watch.isrGrows(), truncations),
                 replicas,
                 latency.orElseThrow(),
-                embedded);
+                embedded,
+                rejections);
     }
 
     private DemoResult.Sends sends() {

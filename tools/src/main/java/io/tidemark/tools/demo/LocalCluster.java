@@ -5,6 +5,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Ports;
@@ -12,9 +13,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -30,6 +33,7 @@ final class LocalCluster implements Cluster {
     private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
     private final Queue<Coordination> dead = new ConcurrentLinkedQueue<>();
     private volatile boolean isDestroyed;
+    private IntFunction<Map<String, String>> security = broker -> Map.of();
 
     private record Running(Broker broker, Coordination coordination) {}
 
@@ -40,7 +44,8 @@ final class LocalCluster implements Cluster {
     }
 
     @Override
-    public void start() {
+    public void start(IntFunction<Map<String, String>> settings) {
+        security = settings;
         Directories.create(directory);
         ports.keySet().forEach(this::startBroker);
     }
@@ -53,6 +58,8 @@ final class LocalCluster implements Cluster {
         Coordination coordination = store.connect(CoordinationConfig.builder()
                 .clientName("broker-" + broker + "-coordination")
                 .build());
+        Properties settings = new Properties();
+        settings.putAll(security.apply(broker));
         Broker started = Broker.start(
                 BrokerConfig.builder()
                         .brokerId(broker)
@@ -60,6 +67,7 @@ final class LocalCluster implements Cluster {
                         .coordination("local:")
                         .host("127.0.0.1")
                         .port(port)
+                        .security(SecurityConfig.from(settings))
                         .build(),
                 coordination);
         running.put(broker, new Running(started, coordination));

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /** Brokers in child processes, which are killed with SIGKILL. */
@@ -32,6 +33,7 @@ final class ProcessCluster implements Cluster {
     private final Map<Integer, Integer> ports;
     private final Map<Integer, ChildProcess> children = new ConcurrentSkipListMap<>();
     private final ChildProcesses all = new ChildProcesses();
+    private IntFunction<Map<String, String>> security = broker -> Map.of();
 
     /**
      * Creates a cluster without starting it.
@@ -56,7 +58,8 @@ final class ProcessCluster implements Cluster {
     }
 
     @Override
-    public void start() {
+    public void start(IntFunction<Map<String, String>> settings) {
+        security = settings;
         service.start(new CoordinationService.Starter() {
             @Override
             public ChildProcess start(ChildProcess.Command command) {
@@ -90,6 +93,7 @@ final class ProcessCluster implements Cluster {
         // These settings contain file names, not secrets.
         service.security()
                 .forEach((name, value) -> arguments.addAll(List.of("--set", "coordination." + name + "=" + value)));
+        security.apply(broker).forEach((name, value) -> arguments.addAll(List.of("--set", name + "=" + value)));
         ChildProcess.Command command = new ChildProcess.Command(
                 "broker " + broker,
                 mainClass,

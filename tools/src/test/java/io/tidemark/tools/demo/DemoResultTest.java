@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -114,7 +115,8 @@ class DemoResultTest {
                 CHANGED,
                 EQUAL,
                 new CommitLatency(1, 2),
-                Optional.empty()));
+                Optional.empty(),
+                Map.of()));
         assertTrue(none.contains("\"newLeaderMillis\" : null"), none);
     }
 
@@ -152,7 +154,8 @@ class DemoResultTest {
                 CHANGED,
                 EQUAL,
                 new CommitLatency(1, 2),
-                Optional.of(hosts));
+                Optional.of(hosts),
+                Map.of());
     }
 
     private static void assertProblem(DemoResult result, String prefix) {
@@ -174,7 +177,8 @@ class DemoResultTest {
                 CHANGED,
                 EQUAL,
                 new CommitLatency(150, 290),
-                Optional.empty());
+                Optional.empty(),
+                Map.of());
     }
 
     private static DemoResult result(
@@ -191,6 +195,7 @@ class DemoResultTest {
                 changes,
                 replicas,
                 new CommitLatency(150, 290),
-                Optional.empty());
+                Optional.empty(),
+                Map.of());
     }
 }

@@ -1,0 +1,87 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.TopicState;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Caller;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.WireFormatException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The rights that group operations need, and the parts of their replies that a caller may see. */
+final class GroupAuthorization {
+    private static final Map<Class<? extends GroupRequest>, Right> RIGHTS = Map.of(
+            GroupRequest.Find.class, Right.DESCRIBE,
+            GroupRequest.Describe.class, Right.DESCRIBE,
+            GroupRequest.FetchOffsets.class, Right.DESCRIBE,
+            GroupRequest.Join.class, Right.READ,
+            GroupRequest.Sync.class, Right.READ,
+            GroupRequest.Heartbeat.class, Right.READ,
+            GroupRequest.Leave.class, Right.READ,
+            GroupRequest.Commit.class, Right.READ,
+            GroupRequest.Delete.class, Right.ADMIN,
+            GroupRequest.DeleteOffsets.class, Right.ADMIN);
+
+    private GroupAuthorization() {}
+
+    /** Returns the denial, or null. */
+    static @Nullable String check(Caller caller, GroupRequest request, ClusterImage image) {
+        if (request instanceof GroupRequest.ListGroups) {
+            return null;
+        }
+        Right right = RIGHTS.get(request.getClass());
+        if (right == null) {
+            throw new WireFormatException(
+                    "no access rule: operation=" + request.getClass().getSimpleName());
+        }
+        String denial = caller.check(right, ResourceType.GROUP, request.group());
+        List<GroupOffset> offsets = offsetsOf(request);
+        for (int i = 0; denial == null && i < offsets.size(); i++) {
+            denial = checkTopic(caller, offsets.get(i), image);
+        }
+        return denial;
+    }
+
+    private static List<GroupOffset> offsetsOf(GroupRequest request) {
+        if (request instanceof GroupRequest.Commit commit) {
+            return commit.offsets();
+        }
+        return request instanceof GroupRequest.DeleteOffsets delete ? delete.offsets() : List.of();
+    }
+
+    /** Offsets are stored by topic id, which need not belong to the name that the client sent. */
+    private static @Nullable String checkTopic(Caller caller, GroupOffset offset, ClusterImage image) {
+        String denial = caller.check(Right.READ, ResourceType.TOPIC, offset.topic());
+        String actual = image.topic(offset.topicId()).map(TopicState::name).orElse(offset.topic());
+        return denial != null || actual.equals(offset.topic())
+                ? denial
+                : caller.check(Right.READ, ResourceType.TOPIC, actual);
+    }
+
+    /** Applies the caller's rights at the time of the reply. Joins and syncs may have waited for minutes. */
+    static GroupReply filter(Caller caller, GroupRequest request, GroupReply reply) {
+        if (request instanceof GroupRequest.Join || request instanceof GroupRequest.Sync) {
+            String denial = caller.check(Right.READ, ResourceType.GROUP, request.group());
+            return denial == null ? reply : GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
+        }
+        if (request instanceof GroupRequest.ListGroups) {
+            return reply.withGroups(
+                    reply.groups().stream()
+                            .filter(group -> caller.maySee(ResourceType.GROUP, group.group()))
+                            .toList(),
+                    List.of());
+        }
+        return reply.withOffsets(reply.offsets().stream()
+                .map(offset -> caller.maySee(ResourceType.TOPIC, offset.topic())
+                        ? offset
+                        : GroupOffset.hidden(offset.topicId()))
+                .distinct()
+                .toList());
+    }
+}

@@ -1,0 +1,212 @@
+package io.tidemark.pipeline;
+
+import io.tidemark.fetch.PartitionMap;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Caller;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.WireFormatException;
+import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
+import io.tidemark.wire.sbe.ConsumeRequestDecoder;
+import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
+import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
+import io.tidemark.wire.sbe.GroupRequestDecoder;
+import io.tidemark.wire.sbe.InitProducerIdRequestDecoder;
+import io.tidemark.wire.sbe.MetadataRequestDecoder;
+import io.tidemark.wire.sbe.OffsetsRequestDecoder;
+import io.tidemark.wire.sbe.ProduceRequestDecoder;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the requests of one client that is subject to the authorizer, and replies to those that it denies. It runs
+ * before a request is queued or forwarded, and a request type without a rule closes the connection. Owned by the lane.
+ */
+final class RequestAuthorization {
+    private static final short DENIED = ErrorCode.AUTHORIZATION_FAILED.code();
+
+    private final InboundConnection source;
+    private final Caller caller;
+    private final PartitionMap<LanePartition> partitions;
+    private final MessageReader reader;
+    private final MessageWriter writer;
+
+    RequestAuthorization(
+            InboundConnection source,
+            Caller caller,
+            PartitionMap<LanePartition> partitions,
+            MessageReader reader,
+            MessageWriter writer) {
+        this.source = source;
+        this.caller = caller;
+        this.partitions = partitions;
+        this.reader = reader;
+        this.writer = writer;
+    }
+
+    Caller caller() {
+        return caller;
+    }
+
+    /** Returns false if the request was denied and has its reply. */
+    boolean admit(Frame frame) {
+        DirectBuffer buffer = frame.buffer();
+        int index = frame.headerIndex();
+        int length = frame.headerLength();
+        return switch (frame.templateId()) {
+            case ProduceRequestDecoder.TEMPLATE_ID -> {
+                ProduceRequestDecoder request = reader.produceRequest(buffer, index, length);
+                yield admitProduce(
+                        request.correlationId(),
+                        topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+            }
+            case ConditionalProduceRequestDecoder.TEMPLATE_ID -> {
+                ConditionalProduceRequestDecoder request = reader.conditionalProduceRequest(buffer, index, length);
+                yield admitProduce(
+                        request.correlationId(),
+                        topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+            }
+            case ConsumeRequestDecoder.TEMPLATE_ID -> {
+                ConsumeRequestDecoder request = reader.consumeRequest(buffer, index, length);
+                yield admitConsume(
+                        request.correlationId(),
+                        topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+            }
+            case OffsetsRequestDecoder.TEMPLATE_ID -> admitOffsets(reader.offsetsRequest(buffer, index, length));
+            case DeleteRecordsRequestDecoder.TEMPLATE_ID ->
+                admitDeleteRecords(reader.deleteRecordsRequest(buffer, index, length));
+            case AdminRequestDecoder.TEMPLATE_ID -> admitAdmin(reader.adminRequest(buffer, index, length));
+            case DescribeBrokerRequestDecoder.TEMPLATE_ID ->
+                admitDescribeBroker(reader.describeBrokerRequest(buffer, index, length));
+            // MetadataReplies and GroupService check each resource of these.
+            case MetadataRequestDecoder.TEMPLATE_ID, GroupRequestDecoder.TEMPLATE_ID -> true;
+            // A producer id is not stored and grants nothing.
+            case InitProducerIdRequestDecoder.TEMPLATE_ID -> true;
+            default -> throw new WireFormatException("not a request for clients: templateId=" + frame.templateId());
+        };
+    }
+
+    /** Returns null if the lane has no such partition, in which case the stages reject the request. */
+    private @Nullable String topic(long idHigh, long idLow, int number) {
+        LanePartition partition = partitions.get(idHigh, idLow, number);
+        return partition == null ? null : partition.log.partition().topic();
+    }
+
+    private @Nullable String checkTopic(Right right, @Nullable String topic) {
+        return topic == null ? null : caller.check(right, ResourceType.TOPIC, topic);
+    }
+
+    private boolean admitProduce(long correlationId, @Nullable String topic) {
+        String denial = checkTopic(Right.WRITE, topic);
+        if (denial != null) {
+            writer.produceReply()
+                    .correlationId(correlationId)
+                    .code(DENIED)
+                    .baseOffset(-1)
+                    .nextOffset(-1)
+                    .message(denial);
+            send();
+        }
+        return denial == null;
+    }
+
+    boolean admitConsume(long correlationId, @Nullable String topic) {
+        String denial = checkTopic(Right.READ, topic);
+        if (denial != null) {
+            writer.consumeReply()
+                    .correlationId(correlationId)
+                    .code(DENIED)
+                    .leaderEpoch(-1)
+                    .highWatermark(-1)
+                    .logStartOffset(-1)
+                    .lostFrom(-1)
+                    .lostAfterEpoch(-1)
+                    .message(denial);
+            send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitOffsets(OffsetsRequestDecoder request) {
+        String denial =
+                checkTopic(Right.DESCRIBE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+        if (denial != null) {
+            writer.offsetsReply()
+                    .correlationId(request.correlationId())
+                    .code(DENIED)
+                    .logStartOffset(-1)
+                    .endOffset(-1)
+                    .leaderEpoch(-1)
+                    .foundOffset(-1)
+                    .foundTimestamp(-1)
+                    .foundEpoch(-1);
+            send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitDeleteRecords(DeleteRecordsRequestDecoder request) {
+        String denial =
+                checkTopic(Right.ADMIN, topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+        if (denial != null) {
+            writer.deleteRecordsReply()
+                    .correlationId(request.correlationId())
+                    .code(DENIED)
+                    .beforeOffset(-1)
+                    .logStartOffset(-1)
+                    .message(denial);
+            send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitDescribeBroker(DescribeBrokerRequestDecoder request) {
+        String denial = checkCluster(Right.DESCRIBE);
+        if (denial != null) {
+            writer.describeBrokerReply()
+                    .correlationId(request.correlationId())
+                    .code(DENIED)
+                    .brokerId(-1)
+                    .incarnation(-1)
+                    .countersCount(0);
+            send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitAdmin(AdminRequestDecoder request) {
+        String denial = checkAdmin(AdminCommand.decode(request));
+        if (denial != null) {
+            AdminReply.of(ErrorCode.AUTHORIZATION_FAILED, denial).encode(writer, request.correlationId());
+            send();
+        }
+        return denial == null;
+    }
+
+    private @Nullable String checkAdmin(AdminCommand command) {
+        AdminOperation operation = AdminOperation.of(command.operation()).orElse(null);
+        if (operation == null) {
+            return checkCluster(Right.ADMIN);
+        }
+        return switch (operation) {
+            case CREATE_TOPIC, ADD_PARTITIONS, DELETE_TOPIC, ALTER_TOPIC -> checkTopic(Right.ADMIN, command.topic());
+            case REASSIGN, CANCEL_REASSIGNMENT, ELECT_PREFERRED, ELECT_UNCLEAN -> checkCluster(Right.ADMIN);
+            case REPLICATION_THROTTLE -> checkCluster(command.settings().isEmpty() ? Right.DESCRIBE : Right.ADMIN);
+        };
+    }
+
+    private @Nullable String checkCluster(Right right) {
+        return caller.check(right, ResourceType.CLUSTER, "");
+    }
+
+    private void send() {
+        source.send(writer.buffer(), 0, writer.length());
+    }
+}

@@ -1,0 +1,13 @@
+package io.tidemark.security;
+
+/** An action that a principal may be allowed on a resource. */
+public enum Right {
+    /** See that the resource exists, with its metadata and offsets. Each of the other rights implies this one. */
+    DESCRIBE,
+    /** Consume a topic; join a group and commit its offsets. */
+    READ,
+    /** Produce to a topic. */
+    WRITE,
+    /** Create, alter or delete a topic or its records; delete a group; move replicas and leaders in the cluster. */
+    ADMIN
+}

@@ -1,0 +1,99 @@
+package io.tidemark.security.internal;
+
+import io.tidemark.security.Authorizer;
+import io.tidemark.security.ClientAuth;
+import io.tidemark.security.Principal;
+import io.tidemark.security.SecurityConfig;
+import io.tidemark.text.LogText;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.agrona.concurrent.SystemNanoClock;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which principals are brokers, and which are subject to the authorizer. Thread-safe. */
+public final class AccessControl {
+    private final @Nullable Authorizer authorizer;
+    private final Set<String> superUsers;
+    private final Set<String> brokers;
+    private final boolean checksBrokers;
+    private final DenialLog log = new DenialLog(SystemNanoClock.INSTANCE);
+
+    /**
+     * Loads the authorizer.
+     *
+     * @param ownSubjects the subjects of this broker's certificates
+     * @throws IllegalArgumentException if the rules file or the class is unusable
+     */
+    AccessControl(SecurityConfig config, Set<String> ownSubjects) {
+        authorizer = config.authorizer()
+                .or(() -> config.rulesFile().map(RulesFileAuthorizer::new))
+                .or(() -> config.authorizerClassName().map(AccessControl::instantiate))
+                .orElse(null);
+        superUsers = names(config.superUsers());
+        brokers = config.brokerUsers().isEmpty()
+                ? config.username()
+                        .filter(user -> config.protocol().usesSasl())
+                        .map(Set::of)
+                        .orElse(ownSubjects)
+                : names(config.brokerUsers());
+        checksBrokers = authorizer != null || !config.brokerUsers().isEmpty() || peersAuthenticate(config);
+    }
+
+    /** False while security is being enabled, when some brokers still connect anonymously. */
+    private static boolean peersAuthenticate(SecurityConfig config) {
+        return !config.allowAnonymous() || (config.clientAuth() != ClientAuth.NONE && !config.allowPlaintext());
+    }
+
+    private static Set<String> names(List<String> principals) {
+        return principals.stream().map(PrincipalNames::normalize).collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static Authorizer instantiate(String className) {
+        ClassLoader loader = Objects.requireNonNullElse(
+                Thread.currentThread().getContextClassLoader(), Authorizer.class.getClassLoader());
+        try {
+            return Class.forName(className, false, loader)
+                    .asSubclass(Authorizer.class)
+                    .getConstructor()
+                    .newInstance();
+        } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
+            throw new IllegalArgumentException(
+                    "cannot load authorizer.class.name: class=" + className + ", cause="
+                            + Objects.requireNonNullElse(e.getCause(), e)
+                            + "; name a public " + Authorizer.class.getName()
+                            + " with a constructor without parameters, or use authorizer.rules.file",
+                    e);
+        }
+    }
+
+    /** Returns the checks for a connection, or null if the principal has all the rights of clients. */
+    public @Nullable Caller caller(Principal principal, String peer) {
+        return authorizer == null || superUsers.contains(principal.name()) || brokers.contains(principal.name())
+                ? null
+                : new Caller(principal, peer, authorizer, log);
+    }
+
+    public boolean mayActAsBroker(Principal principal) {
+        return !checksBrokers || brokers.contains(principal.name());
+    }
+
+    /** Logs that a principal claimed the role of a broker, and returns the text for the reply. */
+    public String denyBroker(Principal principal, String peer) {
+        String denial = "not authorized to act as a broker: principal=" + LogText.escape(principal)
+                + "; brokers must authenticate and be listed in broker.users";
+        log.onDenied(denial, peer);
+        return denial;
+    }
+
+    public long denials() {
+        return log.total();
+    }
+
+    void reload() {
+        if (authorizer instanceof RulesFileAuthorizer builtIn) {
+            builtIn.reload();
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.tidemark.security.internal;
+
+import io.tidemark.log.TopicPartition;
+import io.tidemark.security.Authorizer;
+import io.tidemark.security.Principal;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.text.LogText;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The contents of a rules file. Everything that no rule allows is denied. Immutable; decisions do not allocate. */
+final class AccessRules implements Authorizer {
+    private static final String WILDCARD = "*";
+    private static final String SYNTAX = "write PRINCIPAL RIGHTS topic NAME, PRINCIPAL RIGHTS group NAME or PRINCIPAL"
+            + " RIGHTS cluster, with double quotes around a name that has spaces";
+
+    /** Quoted text, in which a quote is doubled, or a word, which may have spaces after its commas. */
+    private static final Pattern FIELD =
+            Pattern.compile("(?:\"((?:[^\"]++|\"\")*+)\"|((?:,\\s*+|[^\\s\",]++)++))(?:\\s++|$)");
+
+    private record Rule(Set<Right> rights, ResourceType type, String name) {}
+
+    /** The rules of one principal. */
+    private record Grants(Map<String, List<Rule>> byName, List<Rule> prefixes) {}
+
+    private final Map<String, Grants> byPrincipal = new HashMap<>();
+
+    /** Throws {@link IllegalArgumentException} with the number of the first invalid line. */
+    AccessRules(String text) {
+        // Concatenated files have a byte order mark at the start of each part.
+        List<String> lines = text.replace("\uFEFF", "").lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            try {
+                List<String> fields = split(lines.get(i).strip());
+                if (!fields.isEmpty()) {
+                    add(fields);
+                }
+            } catch (IllegalArgumentException invalid) {
+                throw new IllegalArgumentException(
+                        "line=" + (i + 1) + ", " + LogText.escape(invalid.getMessage()), invalid);
+            }
+        }
+    }
+
+    private static List<String> split(String line) {
+        List<String> fields = new ArrayList<>();
+        Matcher field = FIELD.matcher(line);
+        for (int at = 0; at < line.length() && line.charAt(at) != '#'; at = field.end()) {
+            require(field.region(at, line.length()).lookingAt(), "quotes must enclose a whole field; " + SYNTAX);
+            fields.add(field.group(1) == null ? field.group(2) : field.group(1).replace("\"\"", "\""));
+        }
+        return fields;
+    }
+
+    private void add(List<String> fields) {
+        require(fields.size() == 3 || fields.size() == 4, "wrong number of fields; " + SYNTAX);
+        require(fields.stream().noneMatch(field -> field.contains("\uFFFD")), "the line is not UTF-8");
+        String principal = PrincipalNames.normalize(fields.get(0));
+        require(!principal.isEmpty(), "the principal is empty");
+        require(
+                principal.equals(WILDCARD) || !principal.endsWith(WILDCARD),
+                "a principal cannot be a prefix; list each one");
+        Set<Right> rights = rights(fields.get(1));
+        ResourceType type = constant(ResourceType.class, fields.get(2), "topic, group or cluster");
+        boolean isCluster = type == ResourceType.CLUSTER;
+        require(fields.size() == (isCluster ? 3 : 4), "wrong number of fields; " + SYNTAX);
+        String pattern = isCluster ? WILDCARD : fields.get(3);
+        require(!pattern.isEmpty(), "the name is empty");
+        boolean isPrefix = pattern.endsWith(WILDCARD);
+        String name = isPrefix ? pattern.substring(0, pattern.length() - 1) : pattern;
+        require(!name.contains(WILDCARD), "* is allowed only at the end of a name: name=" + pattern);
+        require(
+                type != ResourceType.TOPIC || TopicPartition.isValidTopic(isPrefix ? name + "x" : name),
+                "invalid topic name: name=" + pattern + "; use one name per line");
+        Grants grants = byPrincipal.computeIfAbsent(principal, key -> new Grants(new HashMap<>(), new ArrayList<>()));
+        List<Rule> rules =
+                isPrefix ? grants.prefixes() : grants.byName().computeIfAbsent(name, key -> new ArrayList<>());
+        rules.add(new Rule(rights, type, name));
+    }
+
+    private static Set<Right> rights(String list) {
+        Set<Right> rights = EnumSet.of(Right.DESCRIBE);
+        for (String word : list.split(",\\s*", -1)) {
+            if (word.equalsIgnoreCase("all")) {
+                rights.addAll(EnumSet.allOf(Right.class));
+            } else {
+                rights.add(constant(Right.class, word, "read, write, admin, describe or all"));
+            }
+        }
+        return rights;
+    }
+
+    private static <E extends Enum<E>> E constant(Class<E> type, String word, String expected) {
+        try {
+            return Enum.valueOf(type, word.toUpperCase(Locale.ROOT));
+        } catch (IllegalArgumentException unknown) {
+            throw new IllegalArgumentException("expected " + expected + ": found=" + word, unknown);
+        }
+    }
+
+    private static void require(boolean condition, String problem) {
+        if (!condition) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    @Override
+    public boolean allows(Principal principal, Right right, ResourceType type, String name) {
+        return grants(byPrincipal.get(principal.name()), right, type, name)
+                || (!principal.isAnonymous() && grants(byPrincipal.get(WILDCARD), right, type, name));
+    }
+
+    private static boolean grants(@Nullable Grants grants, Right right, ResourceType type, String name) {
+        return grants != null
+                && (anyMatch(grants.byName().getOrDefault(name, List.of()), right, type, name)
+                        || anyMatch(grants.prefixes(), right, type, name));
+    }
+
+    private static boolean anyMatch(List<Rule> rules, Right right, ResourceType type, String name) {
+        for (int i = 0; i < rules.size(); i++) {
+            Rule rule = rules.get(i);
+            if (rule.type() == type && rule.rights().contains(right) && name.startsWith(rule.name())) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,210 @@
+package io.tidemark.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Admin;
+import io.tidemark.client.AuthorizationException;
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.security.Principal;
+import io.tidemark.security.Right;
+import io.tidemark.security.SecurityConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Denials as producers, consumers and admin clients see them. */
+class ClientAuthorizationTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final TopicPartition SECRET = new TopicPartition("secret", 0);
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+    @TempDir
+    Path root;
+
+    private Broker broker;
+    private Client trusted;
+    private Client alice;
+    private int revision;
+
+    private void start(SecurityConfig.Builder security) {
+        broker = Broker.start(SingleBroker.config(root.resolve("data"))
+                .lanes(2)
+                .security(security.build())
+                .build());
+        trusted = broker.client();
+        trusted.admin().createTopic("orders", 1, 1);
+        trusted.admin().createTopic("secret", 1, 1);
+        alice = broker.client(ClientConfig.builder().build(), new Principal("alice"));
+    }
+
+    private void start(String... rules) throws IOException {
+        start(SecurityConfig.builder()
+                .rulesFile(Files.write(root.resolve("rules"), List.of(rules)))
+                .reloadInterval(Duration.ofMillis(10)));
+    }
+
+    private void reload(String... rules) throws IOException {
+        String marker = "revision" + ++revision;
+        Files.writeString(root.resolve("rules"), String.join("\n", rules) + "\n" + marker + " read topic orders");
+        try (Client probe = broker.client(ClientConfig.builder().build(), new Principal(marker))) {
+            Cluster.await("the reload", () -> !probe.admin().listTopics().isEmpty());
+        }
+    }
+
+    @AfterEach
+    void close() {
+        broker.close();
+    }
+
+    @Test
+    void shouldKeepAProducerUsable() throws IOException {
+        start("alice write topic orders");
+        Producer producer = alice.producer();
+        assertDenied("WRITE, topic=secret", send(producer, "secret")::join);
+        assertDenied("WRITE, topic=missing", send(producer, "missing")::join);
+        for (String revoked : List.of("alice read topic orders", "")) {
+            long last = send(producer, "orders").join().offset();
+            reload(revoked);
+            List<CompletableFuture<RecordPosition>> sends = new ArrayList<>();
+            for (int i = 0; i < 20; i++) {
+                sends.add(producer.send("orders", null, new byte[50_000]));
+            }
+            sends.forEach(sent -> assertDenied("WRITE, topic=orders", sent::join));
+            reload("alice write topic orders");
+            assertEquals(last + 1, send(producer, "orders").join().offset());
+        }
+    }
+
+    @Test
+    void shouldDenyConditionalAppends() throws IOException {
+        start("alice read topic orders");
+        for (String topic : List.of("orders", "secret")) {
+            List<ProducerRecord> records = List.of(new ProducerRecord(topic, 0, null, null, new byte[1], null));
+            assertDenied("WRITE, topic=" + topic, alice.producer().appendIf(topic, 0, 0, records)::join);
+        }
+    }
+
+    @Test
+    void shouldResumeAConsumerWhereItWasDenied() throws IOException {
+        start("alice read topic orders");
+        Consumer consumer = alice.consumer();
+        assertDenied("DESCRIBE, topic=secret", () -> consumer.assign("secret"));
+        consumer.assign("orders");
+        send(trusted.producer(), "orders").join();
+        assertEquals(1, consumer.poll(WAIT).size());
+        reload();
+        send(trusted.producer(), "orders").join();
+        assertDenied("READ, topic=orders", () -> consumer.poll(WAIT));
+        reload("alice read topic orders");
+        Cluster.await("the second record", () -> {
+            try {
+                return consumer.poll(WAIT).get(0).offset() == 1;
+            } catch (AuthorizationException queued) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void shouldNeedTheGroupAndTheTopic() throws IOException {
+        start("alice read topic orders", "alice read group mine");
+        send(trusted.producer(), "orders").join();
+        assertDenied("READ, group=other", () -> consume("other", "orders"));
+        assertDenied("READ, topic=secret", () -> consume("mine", "secret"));
+        assertEquals(List.of(), trusted.admin().describeInternalTopics());
+        consume("mine", "orders");
+        try (Consumer consumer =
+                alice.consumer(ConsumerConfig.builder().groupId("other").build())) {
+            consumer.assign("orders");
+            assertDenied("DESCRIBE, group=other", () -> consumer.poll(WAIT));
+            assertDenied("READ, group=other", () -> consumer.commit(Map.of(ORDERS, new OffsetAndMetadata(0))));
+        }
+
+        Map<TopicPartition, OffsetAndMetadata> secret = Map.of(SECRET, new OffsetAndMetadata(0));
+        trusted.admin().alterConsumerGroupOffsets("other", secret);
+        trusted.admin().alterConsumerGroupOffsets("mine", secret);
+        assertEquals(List.of("mine"), alice.admin().listConsumerGroups());
+        assertEquals(
+                Set.of(ORDERS), alice.admin().listConsumerGroupOffsets("mine").keySet());
+        assertDenied("ADMIN, group=mine", () -> alice.admin().deleteConsumerGroup("mine"));
+
+        reload("alice write topic secret", "alice all topic __*", "alice read group mine");
+        assertDenied("READ, topic=secret", () -> alice.admin().alterConsumerGroupOffsets("mine", secret));
+        Consumer internal = alice.consumer();
+        internal.assign("__groups", 0);
+        assertDenied("READ, topic=__groups", () -> internal.poll(WAIT));
+    }
+
+    @Test
+    void shouldLimitAdministration() throws IOException {
+        start("alice admin topic team-*", "alice read,write topic orders");
+        Admin admin = alice.admin();
+        admin.createTopic("team-a", 1, 1);
+        assertEquals(List.of("orders", "team-a"), admin.listTopics());
+        assertDenied("ADMIN, topic=secret", () -> admin.createTopic("secret", 1, 1));
+        assertDenied("ADMIN, topic=orders", () -> admin.deleteRecords("orders", 0, -1));
+        assertDenied("DESCRIBE, topic=secret", () -> admin.describeTopic("secret"));
+        assertDenied("DESCRIBE, topic=missing", () -> admin.describeTopic("missing"));
+        assertDenied("DESCRIBE, resource=cluster", () -> admin.brokerCounters(1));
+        assertDenied("ADMIN, resource=cluster", admin::clearReplicationThrottle);
+        assertTrue(broker.counters().get("requests.denied") >= 5);
+    }
+
+    @Test
+    void shouldSurviveAnAuthorizerThatThrows() {
+        start(SecurityConfig.builder().authorizer((principal, right, type, name) -> {
+            if (name.equals("secret") && right == Right.WRITE) {
+                Thread.currentThread().interrupt();
+                throw new NoClassDefFoundError("planted");
+            }
+            return true;
+        }));
+        assertDenied("WRITE, topic=secret", send(alice.producer(), "secret")::join);
+        assertEquals(0, send(alice.producer(), "orders").join().offset());
+        assertEquals(0, send(trusted.producer(), "secret").join().offset());
+    }
+
+    private void consume(String group, String topic) {
+        try (Consumer consumer =
+                alice.consumer(ConsumerConfig.builder().groupId(group).build())) {
+            consumer.subscribe(List.of(topic));
+            assertEquals(1, consumer.poll(WAIT).size());
+            consumer.commit();
+        }
+    }
+
+    private static CompletableFuture<RecordPosition> send(Producer producer, String topic) {
+        return producer.send(topic, null, new byte[1]);
+    }
+
+    private static void assertDenied(String expected, Executable call) {
+        Throwable thrown = assertThrows(RuntimeException.class, call);
+        AuthorizationException denial = assertInstanceOf(
+                AuthorizationException.class, thrown instanceof CompletionException ? thrown.getCause() : thrown);
+        assertTrue(denial.getMessage().contains("principal=alice, right=" + expected), denial.getMessage());
+        assertFalse(denial.outcomeUnknown());
+    }
+}
