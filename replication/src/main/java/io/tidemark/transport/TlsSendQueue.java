@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.PendingWriteQueue;
 import java.nio.channels.ClosedChannelException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Holds outgoing plaintext until the socket can take it. SslHandler encrypts all that it is given, so a slow reader's
@@ -15,8 +16,16 @@ final class TlsSendQueue {
     /** Fits in one record with any cipher suite. */
     private static final int RECORD_BYTES = 16_000;
 
-    /** Encrypted, this many records fill two chunks. */
-    private static final int RECORDS_PER_WRITE = 8;
+    /**
+     * A process starts with small records. HotSpot uses the processor's AES-GCM instructions only after thousands of
+     * calls, whatever their size, and until then each byte costs many times more.
+     */
+    private static final int FIRST_RECORD_BYTES = 1000;
+
+    private static final AtomicInteger FIRST_RECORDS_LEFT = new AtomicInteger(50_000);
+
+    /** Rounded up to whole records and encrypted, this fits in two chunks. */
+    private static final int WRITE_BYTES = 120_000;
 
     private final ChannelHandlerContext context;
     private final TlsRecords socket;
@@ -41,8 +50,9 @@ final class TlsSendQueue {
         isSending = true;
         try {
             while (!queue.isEmpty() && socket.isDrained() && context.channel().isActive()) {
-                for (int i = 0; i < RECORDS_PER_WRITE && !queue.isEmpty(); i++) {
-                    final ChannelFuture unused = context.write(nextRecord());
+                final int recordBytes = FIRST_RECORDS_LEFT.get() > 0 ? FIRST_RECORD_BYTES : RECORD_BYTES;
+                for (int bytes = 0; bytes < WRITE_BYTES && !queue.isEmpty(); bytes += recordBytes) {
+                    final ChannelFuture unused = context.write(nextRecord(recordBytes));
                 }
                 context.flush();
             }
@@ -54,8 +64,11 @@ final class TlsSendQueue {
     }
 
     /** Copies, so that SslHandler never refers to a log slice whose lease has ended. */
-    private ByteBuf nextRecord() {
-        final ByteBuf record = context.alloc().heapBuffer(RECORD_BYTES);
+    private ByteBuf nextRecord(int bytesMax) {
+        if (bytesMax == FIRST_RECORD_BYTES) {
+            FIRST_RECORDS_LEFT.decrementAndGet();
+        }
+        final ByteBuf record = context.alloc().heapBuffer(bytesMax);
         while (record.isWritable() && !queue.isEmpty()) {
             final ByteBuf first = (ByteBuf) queue.current();
             record.writeBytes(first, Math.min(first.readableBytes(), record.writableBytes()));

@@ -127,7 +127,7 @@ class TlsTransportTest {
         };
         port = open(limits, engines).listen("127.0.0.1", 0, connection -> first).getPort();
         RecordingHandler client = connect(ca.config("alice"));
-        until(() -> client.connection != null);
+        until(() -> client.connection != null && first.connection != null);
         for (int i = 0; i < 50; i++) {
             send(client, new byte[3000 + i]);
         }

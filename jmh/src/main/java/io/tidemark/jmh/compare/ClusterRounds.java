@@ -79,9 +79,9 @@ final class ClusterRounds {
     private static Duration warmup(ClusterType type) {
         return Duration.ofSeconds(
                 switch (type) {
-                    case KAFKA -> 70;
+                    case KAFKA, TIDEMARK_TLS -> 70;
                     case JRAFT -> 40;
-                    case TIDEMARK_TCP, TIDEMARK_TLS, TIDEMARK_EMBEDDED -> 48;
+                    case TIDEMARK_TCP, TIDEMARK_EMBEDDED -> 48;
                     case TIDEMARK_ONE_JVM -> 18;
                     case AERON -> 12;
                 });
