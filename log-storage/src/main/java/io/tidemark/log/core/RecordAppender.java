@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * that is kept, and copied once. Owned by the log's owner, or guarded by its lock.
  */
 public final class RecordAppender {
-    private static final int CAPACITY_MIN = 4096;
-
     private final LogState state;
     private final LogAppender appender;
-    private BatchBuilder builder = new BatchBuilder(CAPACITY_MIN);
+    // Created on first use, since the logs of a broker need neither.
+    private @Nullable SingleRecordEncoder encoder;
+    private @Nullable BatchBuilder builder;
 
     public RecordAppender(LogState state, LogAppender appender) {
         this.state = state;
@@ -30,9 +30,25 @@ public final class RecordAppender {
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
         final int keyLength = key == null ? -1 : key.length;
         final int valueLength = value == null ? -1 : value.length;
-        builder.reset();
-        if (!builder.hasRoomFor(keyLength, valueLength)) {
-            final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
+        final long nowMs = state.storeClock().wallClock().time();
+        if (Math.max(0L, keyLength) + Math.max(0L, valueLength) <= SingleRecordEncoder.PAYLOAD_MAX && nowMs >= 0) {
+            if (encoder == null) {
+                encoder = new SingleRecordEncoder();
+            }
+            return appender.appendBuilt(encoder.buffer(), encoder.encode(nowMs, key, value));
+        }
+        final BatchBuilder batch = builderFor(keyLength, valueLength);
+        batch.append(nowMs, key, value);
+        return append(batch);
+    }
+
+    public long append(BatchBuilder batch) {
+        return appender.appendBuilt(batch.buffer(), batch.build(-1, (short) -1, -1));
+    }
+
+    private BatchBuilder builderFor(int keyLength, int valueLength) {
+        final long needed = BatchDescriptor.HEADER_LENGTH + BatchBuilder.sizeBound(keyLength, valueLength);
+        if (builder == null || builder.buffer().capacity() < needed) {
             // Checked before allocating, because the builder is kept.
             if (needed > Integer.MAX_VALUE || (long) keyLength + valueLength > state.batchBytesMax()) {
                 throw new InvalidBatchException("record is too large: log=" + state.partition() + ", keyLength="
@@ -41,12 +57,7 @@ public final class RecordAppender {
             }
             builder = new BatchBuilder((int) needed);
         }
-        builder.append(state.storeClock().wallClock().time(), key, value);
-        return append(builder);
-    }
-
-    public long append(BatchBuilder batch) {
-        final int length = batch.build(-1, (short) -1, -1);
-        return appender.appendBuilt(batch.buffer(), length);
+        builder.reset();
+        return builder;
     }
 }

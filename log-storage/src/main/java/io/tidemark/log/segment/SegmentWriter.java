@@ -201,17 +201,20 @@ public final class SegmentWriter {
 
     /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
-        final int from = allocated;
-        int at = from;
+        int at = allocated;
         while (at < to) {
-            zeros.limit(Math.min(zeros.capacity(), to - at)).position(0);
-            file.write(zeros, at);
-            at += zeros.limit();
+            // Aligned writes let the kernel cache each step as one unit, which takes fewer faults.
+            final int end = at + Math.min(zeros.capacity() - at % zeros.capacity(), to - at);
+            file.write(zeros.clear().limit(end - at), at);
+            if (isStoring && !settings.isGathering()) {
+                for (long page = at; page < end; page = roundedUp(page + 1)) {
+                    buffer.putByte((int) page, (byte) 0);
+                }
+            }
+            // The appender can use each step without waiting for the whole extent.
+            allocated = end;
+            at = end;
         }
-        for (int page = settings.isGathering() || !isStoring ? to : from; page < to; page = (page / PAGE + 1) * PAGE) {
-            buffer.putByte(page, (byte) 0);
-        }
-        allocated = to;
     }
 
     /** Whether batches are buffered until {@link #writeGathered}. */
@@ -228,6 +231,11 @@ public final class SegmentWriter {
     public boolean store(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
+        if (balance == BALANCE_MAX && isMapped(length)) {
+            // After a run of small batches, neither balance can rise further.
+            reserve(length);
+            return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
+        }
         final boolean isLarge = length >= LARGE_MIN && !gathers();
         if (!isLarge || segment.size() < staleEnd) {
             reserve(length);
