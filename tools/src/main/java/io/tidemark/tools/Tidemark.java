@@ -21,6 +21,10 @@ import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.user.UserCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -71,24 +75,13 @@ public final class Tidemark implements Runnable {
     /** Runs a command and returns its exit code. */
     static int run(Terminal terminal, String... args) {
         Tidemark root = new Tidemark();
-        CommandLine line = new CommandLine(root)
-                .addSubcommand(new BrokerCommand(terminal))
-                .addSubcommand(TopicCommand.create(terminal))
-                .addSubcommand(GroupCommand.create(terminal))
-                .addSubcommand(ClusterCommand.create(terminal))
-                .addSubcommand(UserCommand.create(terminal))
-                .addSubcommand(new ProduceCommand(terminal))
-                .addSubcommand(new ConsumeCommand(terminal))
-                .addSubcommand(LogCommand.create(terminal))
-                .addSubcommand(CoordinationCommand.create(terminal))
-                .addSubcommand(MetadataCommand.create(terminal))
-                .addSubcommand(new PerfCommand(terminal))
-                .addSubcommand(new DemoCommand(terminal, Tidemark.class))
-                .addSubcommand(new DemoHostCommand(terminal))
-                .addSubcommand(new DrillCommand(terminal, Tidemark.class))
-                .addSubcommand(new SoakCommand(terminal, MeasuredMain.class))
-                .addSubcommand(new SimulateCommand(terminal))
-                .addSubcommand(new ZooKeeperCommand(terminal));
+        CommandLine line = new CommandLine(root);
+        Map<String, Supplier<Object>> commands = commands(terminal);
+        // Building the model of every command would dominate the startup time.
+        if (args.length > 0 && commands.containsKey(args[0])) {
+            commands.keySet().retainAll(Set.of(args[0]));
+        }
+        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.registerConverter(Acks.class, KafkaOptions::acks);
         line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
@@ -105,6 +98,28 @@ public final class Tidemark implements Runnable {
             return CommandLine.ExitCode.SOFTWARE;
         }
         return exitCode;
+    }
+
+    private static Map<String, Supplier<Object>> commands(Terminal terminal) {
+        Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+        commands.put("broker", () -> new BrokerCommand(terminal));
+        commands.put("topic", () -> TopicCommand.create(terminal));
+        commands.put("group", () -> GroupCommand.create(terminal));
+        commands.put("cluster", () -> ClusterCommand.create(terminal));
+        commands.put("user", () -> UserCommand.create(terminal));
+        commands.put("produce", () -> new ProduceCommand(terminal));
+        commands.put("consume", () -> new ConsumeCommand(terminal));
+        commands.put("log", () -> LogCommand.create(terminal));
+        commands.put("coordination", () -> CoordinationCommand.create(terminal));
+        commands.put("metadata", () -> MetadataCommand.create(terminal));
+        commands.put("perf", () -> new PerfCommand(terminal));
+        commands.put("demo", () -> new DemoCommand(terminal, Tidemark.class));
+        commands.put("demo-host", () -> new DemoHostCommand(terminal));
+        commands.put("drill", () -> new DrillCommand(terminal, Tidemark.class));
+        commands.put("soak", () -> new SoakCommand(terminal, MeasuredMain.class));
+        commands.put("simulate", () -> new SimulateCommand(terminal));
+        commands.put("zookeeper", () -> new ZooKeeperCommand(terminal));
+        return commands;
     }
 
     @Override
