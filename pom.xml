@@ -22,6 +22,7 @@
     <module>coordination-zk</module>
     <module>coordination-etcd</module>
     <module>replication</module>
+    <module>integrations/kafka</module>
     <module>integrations/micrometer</module>
     <module>sim</module>
     <module>sim-tests</module>
@@ -131,6 +132,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-replication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-kafka</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -17,4 +17,17 @@ module tidemark.replication {
     exports io.tidemark.migration;
     exports io.tidemark.security;
     exports io.tidemark.wire;
+
+    // For the Kafka listener.
+    exports io.tidemark.broker.internal to io.tidemark.kafka;
+    exports io.tidemark.controller to io.tidemark.kafka;
+    exports io.tidemark.group to io.tidemark.kafka;
+    exports io.tidemark.partition to io.tidemark.kafka;
+    exports io.tidemark.security.internal to io.tidemark.kafka;
+    exports io.tidemark.text to io.tidemark.kafka;
+    exports io.tidemark.transport to io.tidemark.kafka;
+    exports io.tidemark.transport.local to io.tidemark.kafka;
+    exports io.tidemark.wire.sbe to io.tidemark.kafka;
+
+    uses io.tidemark.broker.internal.ProtocolListenerProvider;
 }

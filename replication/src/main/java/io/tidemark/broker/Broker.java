@@ -5,6 +5,7 @@ import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.Principal;
@@ -155,6 +156,15 @@ public final class Broker implements AutoCloseable {
     /** Returns the advertised {@code host:port}. The port defaults to the one that was bound. */
     public String address() {
         return config.advertisedHost() + ":" + port;
+    }
+
+    /**
+     * Returns the address for a Kafka client's {@code bootstrap.servers}.
+     *
+     * @return the advertised {@code host:port}, or empty without a {@linkplain BrokerConfig.Builder#kafkaPort port}
+     */
+    public Optional<String> kafkaAddress() {
+        return lifecycle.kafkaEndpoint().map(Endpoint::toString);
     }
 
     /**

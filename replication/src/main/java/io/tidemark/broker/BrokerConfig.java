@@ -178,6 +178,27 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.ADVERTISED_PORT.get(values.byName);
     }
 
+    /** Returns the port for Kafka clients: 0 for any free port, or -1 for none. */
+    public int kafkaPort() {
+        return BrokerSetting.KAFKA_PORT.get(values.byName);
+    }
+
+    /** Returns the address that Kafka clients connect to. */
+    public String kafkaAdvertisedHost() {
+        String host = BrokerSetting.KAFKA_ADVERTISED_HOST.get(values.byName);
+        return host.isEmpty() ? advertisedHost() : host;
+    }
+
+    /** Returns the port that Kafka clients connect to, or 0 for the bound port. */
+    public int kafkaAdvertisedPort() {
+        return BrokerSetting.KAFKA_ADVERTISED_PORT.get(values.byName);
+    }
+
+    /** Returns whether Kafka clients create missing topics by using them. */
+    public boolean autoCreateTopics() {
+        return BrokerSetting.AUTO_CREATE_TOPICS.get(values.byName);
+    }
+
     /** Returns the port to listen on. */
     public int port() {
         return BrokerSetting.PORT.get(values.byName);
@@ -464,6 +485,38 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder advertisedPort(int value) {
             return set(BrokerSetting.ADVERTISED_PORT, value);
+        }
+
+        /**
+         * Serves Kafka clients on this port of {@link #host}, which needs the module {@code tidemark-kafka}. For
+         * port 0, see {@link Broker#kafkaAddress}. Default -1, for off. Key: {@code kafka.port}.
+         */
+        public Builder kafkaPort(int value) {
+            return set(BrokerSetting.KAFKA_PORT, value);
+        }
+
+        /**
+         * Sets the address that Kafka clients connect to. Default: {@link #advertisedHost}. Key:
+         * {@code kafka.advertised.host}.
+         */
+        public Builder kafkaAdvertisedHost(String value) {
+            return set(BrokerSetting.KAFKA_ADVERTISED_HOST, value);
+        }
+
+        /**
+         * Sets the port that Kafka clients connect to. The default, 0, advertises the bound port. Key:
+         * {@code kafka.advertised.port}.
+         */
+        public Builder kafkaAdvertisedPort(int value) {
+            return set(BrokerSetting.KAFKA_ADVERTISED_PORT, value);
+        }
+
+        /**
+         * Sets whether Kafka clients create missing topics by using them. Native clients never do. Default true. Key:
+         * {@code auto.create.topics.enable}.
+         */
+        public Builder autoCreateTopics(boolean value) {
+            return set(BrokerSetting.AUTO_CREATE_TOPICS, value);
         }
 
         /** Sets the port to listen on. 0 to 65535; the default, 0, selects a free port. Key: {@code port}. */

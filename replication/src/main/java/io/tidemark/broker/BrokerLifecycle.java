@@ -2,8 +2,11 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.ProtocolListener;
+import io.tidemark.broker.internal.ProtocolListenerProvider;
 import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.conductor.ConductorAgent;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
@@ -14,8 +17,10 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
+import io.tidemark.pipeline.LaneProxy;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.BrokerSecurity;
+import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -23,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -59,6 +65,8 @@ final class BrokerLifecycle {
     private @Nullable RunningAgent conductorThread;
     private @Nullable AgentThread maintenanceThread;
     private @Nullable BrokerMetrics metrics;
+    private @Nullable ProtocolListener kafka;
+    private @Nullable RunningAgent kafkaThread;
     private final List<AgentThread> syncThreads = new ArrayList<>();
 
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
@@ -75,13 +83,15 @@ final class BrokerLifecycle {
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
         checkStart();
+        ProtocolListenerProvider kafkaProvider = config.kafkaPort() < 0 ? null : findKafkaModule();
         openSecurity();
         if (!config.httpListen().isEmpty()) {
             // Early, so that health checks get a reply during recovery.
             http = new BrokerHttp(config, monitor::state, SystemSeams::newThread);
             http.start();
         }
-        BrokerAgents.Seams seams = SystemSeams.ofBroker(config, security);
+        InboundLimits limits = SystemSeams.inboundLimits(config);
+        BrokerAgents.Seams seams = SystemSeams.ofBroker(config, security, limits);
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
@@ -100,6 +110,13 @@ final class BrokerLifecycle {
             startLane(lane, created, deadlineNs);
         }
         created.attachLanes();
+        if (kafkaProvider != null) {
+            List<LaneProxy> proxies =
+                    created.lanes().stream().map(LaneAgent::proxy).toList();
+            kafka = kafkaProvider.create(new ProtocolListener.Context(
+                    config, seams.transports(), limits, security, proxies, conductor::image, nanoClock));
+            startKafka(kafka, conductor, deadlineNs);
+        }
         conductorThread = startAgent(
                 threadName("conductor"),
                 conductor,
@@ -111,7 +128,33 @@ final class BrokerLifecycle {
                 thrown -> conductor.fail("the conductor has failed: " + thrown, thrown));
         awaitStarted(conductor, deadlineNs);
         checkStart();
+        if (kafka != null) {
+            kafka.startServing();
+        }
         return created.advertisedPort();
+    }
+
+    private ProtocolListenerProvider findKafkaModule() {
+        return ServiceLoader.load(ProtocolListenerProvider.class, BrokerLifecycle.class.getClassLoader())
+                .findFirst()
+                .or(() -> ServiceLoader.load(ProtocolListenerProvider.class).findFirst())
+                .orElseThrow(() -> new BrokerStartException(
+                        "the Kafka listener is not on the class path: kafka.port=" + config.kafkaPort()
+                                + "; add the dependency io.tidemark:tidemark-kafka, or remove kafka.port"));
+    }
+
+    private void startKafka(ProtocolListener listener, ConductorAgent conductor, long deadlineNs) {
+        kafkaThread = startAgent(threadName("kafka"), listener, new ParkIdle(count -> listener.park()), thrown -> {
+            // A bind failure is reported through the endpoint future.
+            if (!listener.endpoint().isCompletedExceptionally()) {
+                conductor.threadFailed("the Kafka listener has failed: " + thrown, thrown);
+            }
+        });
+        conductor.advertiseKafka(await(listener.endpoint(), deadlineNs, "the Kafka listener did not start in time"));
+    }
+
+    Optional<Endpoint> kafkaEndpoint() {
+        return Optional.ofNullable(kafka).map(listener -> listener.endpoint().join());
     }
 
     /** Ends the start if one of the broker's threads has failed or the caller was interrupted. */
@@ -205,6 +248,10 @@ final class BrokerLifecycle {
             created.lanes().forEach(lane -> step("stop a lane", () -> done(lane.proxy()::stop)));
         }
         laneThreads.forEach(this::stop);
+        if (kafka != null) {
+            kafka.stopWaiting();
+        }
+        stop(kafkaThread);
         syncThreads.forEach(this::stop);
         stop(conductorThread);
         stop(maintenanceThread);

@@ -57,6 +57,12 @@ record BrokerSetting<T>(
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");
     static final BrokerSetting<Integer> ADVERTISED_PORT = integer("advertisedPort", "advertised.port", 0, 0, 65535);
     static final BrokerSetting<Integer> PORT = integer("port", "port", 0, 0, 65535);
+    static final BrokerSetting<Integer> KAFKA_PORT = integer("kafkaPort", "kafka.port", -1, -1, 65535);
+    static final BrokerSetting<String> KAFKA_ADVERTISED_HOST = text("kafkaAdvertisedHost", "kafka.advertised.host", "");
+    static final BrokerSetting<Integer> KAFKA_ADVERTISED_PORT =
+            integer("kafkaAdvertisedPort", "kafka.advertised.port", 0, 0, 65535);
+    static final BrokerSetting<Boolean> AUTO_CREATE_TOPICS =
+            of("autoCreateTopics", "auto.create.topics.enable", true, BrokerSetting::parseBoolean);
     static final BrokerSetting<Integer> LANES =
             integer("lanes", "lanes", SystemSeams.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     static final BrokerSetting<String> RACK = text("rack", "rack", "");

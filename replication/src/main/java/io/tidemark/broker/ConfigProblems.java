@@ -16,6 +16,9 @@ import java.util.Map;
 final class ConfigProblems {
     private static final int RACK_LENGTH_MAX = 255;
 
+    /** An IPv6 address has at least two colons, and none after a closing bracket. */
+    private static final String NOT_A_HOST = "[^:]*:[^:]*|.*]:.*|.*[/,\\s].*";
+
     private final List<String> problems = new ArrayList<>();
 
     void add(String problem) {
@@ -41,6 +44,7 @@ final class ConfigProblems {
         }
         checkCoordination(BrokerSetting.COORDINATION.get(values));
         checkHosts(BrokerSetting.HOST.get(values), BrokerSetting.ADVERTISED_HOST.get(values));
+        checkKafka(values);
         checkRack(BrokerSetting.RACK.get(values));
         checkTopicDefaults(BrokerSetting.TOPIC_DEFAULTS.get(values));
         checkReplicaLag(BrokerSetting.SESSION_TTL.get(values), BrokerSetting.REPLICA_LAG_MAX.get(values));
@@ -79,10 +83,25 @@ final class ConfigProblems {
         } else if (advertisedHost.equals("0.0.0.0") || advertisedHost.equals("::")) {
             problems.add("advertisedHost must be an address that others can connect to: advertisedHost="
                     + advertisedHost + "; set it explicitly when host=" + host);
-        } else if (advertisedHost.matches("[^:]*:[^:]*|.*]:.*|.*[/,\\s].*")) {
-            // An IPv6 address has at least two colons, and none after a closing bracket.
+        } else if (advertisedHost.matches(NOT_A_HOST)) {
+
             problems.add("advertisedHost must be one host name or IP address, without a scheme or port: advertisedHost="
                     + advertisedHost + "; set the port with advertised.port or port");
+        }
+    }
+
+    private void checkKafka(Map<String, Object> values) {
+        int port = BrokerSetting.KAFKA_PORT.get(values);
+        String host = BrokerSetting.KAFKA_ADVERTISED_HOST.get(values);
+        if (port > 0 && port == BrokerSetting.PORT.get(values)) {
+            add("kafka.port must differ from the native port (port or listeners): port=" + port);
+        }
+        if (port < 0 && (!host.isEmpty() || BrokerSetting.KAFKA_ADVERTISED_PORT.get(values) != 0)) {
+            add("kafka.advertised.host and kafka.advertised.port need kafka.port");
+        }
+        if (host.equals("0.0.0.0") || host.equals("::") || host.matches(NOT_A_HOST)) {
+            add("kafka.advertised.host must be one host that clients can connect to, without a scheme or port: host="
+                    + host);
         }
     }
 

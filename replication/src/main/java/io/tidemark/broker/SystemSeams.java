@@ -55,12 +55,12 @@ final class SystemSeams {
     }
 
     /** Returns the real clocks, network and file system. */
-    static BrokerAgents.Seams ofBroker(BrokerConfig config, BrokerSecurity security) {
+    static BrokerAgents.Seams ofBroker(BrokerConfig config, BrokerSecurity security, InboundLimits limits) {
         return new BrokerAgents.Seams(
                 nanoClock(),
                 epochClock(),
                 random(),
-                withLogin(NettyTransport.factory(inboundLimits(config), security.tls()), config, security),
+                withLogin(NettyTransport.factory(limits, security.tls()), config, security),
                 LogStore::open,
                 LaneLimits.defaults(),
                 FetchConfig.defaults(),
@@ -87,7 +87,7 @@ final class SystemSeams {
         return Math.min(REQUEST_MEMORY_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8);
     }
 
-    private static InboundLimits inboundLimits(BrokerConfig config) {
+    static InboundLimits inboundLimits(BrokerConfig config) {
         return new InboundLimits(
                 new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
                 new RequestMemory(config.requestMemoryBytes()),

@@ -14,7 +14,7 @@ final class UnusedKeys {
 
     /** Kafka's keys for its own implementation, or for features whose absence loses no records and grants no access. */
     private static final Pattern TUNING = ConfigKeys.anyOf("""
-            add.partitions.to.txn.* alter.log.dirs.* auto.create.topics.enable auto.include.jmx.reporter
+            add.partitions.to.txn.* alter.log.dirs.* auto.include.jmx.reporter
             background.threads broker.heartbeat.interval.ms broker.id.generation.enable compression.*
             confluent.support.* controlled.shutdown.* controller.* fetch.max.bytes group.consumer.* group.coordinator.*
             group.initial.rebalance.delay.ms group.max.* group.min.* group.share.* group.streams.*
@@ -44,7 +44,6 @@ final class UnusedKeys {
     /** The values that ask for what the broker does anyway. */
     private static final Map<String, String> SATISFIED = Map.of(
             "allow.everyone.if.no.acl.found", "false",
-            "auto.create.topics.enable", "false",
             "log.flush.interval.messages", KafkaTopicSettings.UNLIMITED,
             "remote.log.storage.system.enable", "false",
             "zookeeper.set.acl", "false",

@@ -22,6 +22,7 @@ import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.controller.LogEnd;
 import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Coordination;
@@ -87,6 +88,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private Lanes lanes = new Lanes(List.of());
     private LaneWatchdog laneWatchdog;
     private int port;
+    private @Nullable Endpoint kafka;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final IsrProposals proposals;
     private final ControllerDriver controller;
@@ -136,6 +138,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         lanes = new Lanes(agents.stream().map(LaneAgent::proxy).toList());
         laneWatchdog = new LaneWatchdog(agents, context.identity().sessionTtl().toNanos(), log);
         port = advertisedPort;
+    }
+
+    /** Adds the Kafka address to the registration. Call this before the agent starts. */
+    public void advertiseKafka(Endpoint endpoint) {
+        kafka = endpoint;
     }
 
     public ClusterImage image() {
@@ -203,7 +210,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         queue.wakeUp(transport::wakeUp);
         Callbacks callbacks = new Callbacks();
         ConductorContext.Identity self = context.identity();
-        BrokerProfile profile = self.profile(port, lanes.count());
+        BrokerProfile profile = self.profile(port, lanes.count(), kafka);
         BrokerSession session =
                 new BrokerSession(coordination, calls, context.maintenance(), profile, context.random(), callbacks);
         watchdog.watch(session);

@@ -2,6 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.controller.ControllerSettings;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.ReplicationThrottle;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dependencies and settings of a conductor.
@@ -57,9 +59,9 @@ public record ConductorContext(
             TopicDefaults topicDefaults,
             boolean isDeletionAllowed,
             boolean outlivesSessions) {
-        BrokerProfile profile(int port, int lanes) {
+        BrokerProfile profile(int port, int lanes, @Nullable Endpoint kafka) {
             return new BrokerProfile(
-                    brokerId, host, port, lanes, rack, storageId, dataDirectory, sessionTtl, outlivesSessions);
+                    brokerId, host, port, lanes, rack, storageId, dataDirectory, sessionTtl, outlivesSessions, kafka);
         }
     }
 }

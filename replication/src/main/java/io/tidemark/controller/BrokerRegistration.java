@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param rack empty if unknown
  * @param storageId identifies the data directory
  * @param schemaVersion the wire schema version of the broker's release
+ * @param kafka the address for Kafka clients, or null if the broker has none
  */
 public record BrokerRegistration(
         int broker,
@@ -26,7 +27,8 @@ public record BrokerRegistration(
         String rack,
         String storageId,
         Status status,
-        int schemaVersion) {
+        int schemaVersion,
+        @Nullable Endpoint kafka) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -72,7 +74,8 @@ public record BrokerRegistration(
                 rack,
                 storageId,
                 Status.LEAVING,
-                schemaVersion);
+                schemaVersion,
+                kafka);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

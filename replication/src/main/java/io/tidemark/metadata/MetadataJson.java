@@ -3,6 +3,7 @@ package io.tidemark.metadata;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.controller.Tombstone;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.controller.TopicState;
@@ -46,6 +47,11 @@ public final class MetadataJson {
             json.writeStringField("storageId", registration.storageId());
             json.writeStringField("status", registration.status().name());
             json.writeNumberField("schemaVersion", registration.schemaVersion());
+            Endpoint kafka = registration.kafka();
+            if (kafka != null) {
+                json.writeStringField("kafkaHost", kafka.host());
+                json.writeNumberField("kafkaPort", kafka.port());
+            }
         });
     }
 
@@ -62,7 +68,8 @@ public final class MetadataJson {
                 fields.text("rack"),
                 fields.text("storageId"),
                 fields.constant("status", BrokerRegistration.Status.class),
-                fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0));
+                fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0,
+                fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null));
     }
 
     public static byte[] encode(TopicState topic) {

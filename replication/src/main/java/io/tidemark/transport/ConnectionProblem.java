@@ -16,6 +16,11 @@ public enum ConnectionProblem {
     OUTBOUND_LOGIN_FAILED(
             "cannot log in to another broker; check sasl.username, its password and the credentials files"),
     MALFORMED_REQUEST("closed a connection after a malformed request"),
+    UNSUPPORTED_KAFKA_REQUEST("closed a connection after an unsupported Kafka request; see docs/KAFKA-CLIENTS.md"),
+    AUTO_CREATION_FAILED("cannot create a topic for a Kafka client; check the broker's topic defaults"),
+    REQUEST_FAILED("closed a connection after an unexpected error"),
+    MEMORY_EXCEEDED(
+            "closed the connection with the largest pending replies; consider raising queued.max.request.bytes"),
     REQUEST_TIMEOUT("closed a connection that did not finish sending a request"),
     MEMORY_TIMEOUT("closed a connection that waited too long for memory; consider raising queued.max.request.bytes"),
     REPLY_TIMEOUT("closed a connection that did not read a reply within socket.transfer.timeout.ms");

@@ -1,9 +1,5 @@
 package io.tidemark.transport;
 
-import static io.tidemark.wire.FrameDescriptor.BYTE_ORDER;
-import static io.tidemark.wire.FrameDescriptor.HEADER_OFFSET;
-
-import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.WireFormatException;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -21,6 +17,7 @@ final class FrameAssembler {
 
     private static final int GATHER_MIN = 4 * 1024;
 
+    private final Framing framing;
     private final FrameSink sink;
     private final Frame frame = new Frame();
     private final UnsafeBuffer gather = new UnsafeBuffer(new byte[0]);
@@ -28,6 +25,11 @@ final class FrameAssembler {
     private int gathered;
 
     FrameAssembler(int frameLengthMax, FrameSink sink) {
+        this(Framing.NATIVE, frameLengthMax, sink);
+    }
+
+    FrameAssembler(Framing framing, int frameLengthMax, FrameSink sink) {
+        this.framing = framing;
         this.frameLengthMax = frameLengthMax;
         this.sink = sink;
     }
@@ -102,7 +104,7 @@ final class FrameAssembler {
         if (gathered < Integer.BYTES) {
             return 0;
         }
-        final int frameLength = gather.getInt(0, BYTE_ORDER);
+        final int frameLength = framing.length(gather, 0);
         return frameLength > gathered - Integer.BYTES && frameLength <= frameLengthMax
                 ? Integer.BYTES + frameLength
                 : 0;
@@ -134,7 +136,7 @@ final class FrameAssembler {
             if (gathered >= Integer.BYTES && gathered == firstFrameEnd()) {
                 // Clear first, so that the frame is not delivered twice whatever the handler does.
                 gathered = 0;
-                deliver(gather, 0, gather.getInt(0, BYTE_ORDER));
+                deliver(gather, 0, framing.length(gather, 0));
                 shrink();
                 return at;
             }
@@ -143,16 +145,16 @@ final class FrameAssembler {
     }
 
     private int firstFrameEnd() {
-        final int frameLength = gather.getInt(0, BYTE_ORDER);
-        FrameDescriptor.checkFrameLength(frameLength, frameLengthMax);
+        final int frameLength = framing.length(gather, 0);
+        framing.check(frameLength, frameLengthMax);
         return Integer.BYTES + frameLength;
     }
 
     private int handOver(DirectBuffer source, int from, int limit) {
         int at = from;
         while (limit - at >= Integer.BYTES && sink.takesFrames()) {
-            final int frameLength = source.getInt(at, BYTE_ORDER);
-            FrameDescriptor.checkFrameLength(frameLength, frameLengthMax);
+            final int frameLength = framing.length(source, at);
+            framing.check(frameLength, frameLengthMax);
             if (limit - at - Integer.BYTES < frameLength) {
                 break;
             }
@@ -163,10 +165,7 @@ final class FrameAssembler {
     }
 
     private void deliver(DirectBuffer source, int index, int frameLength) {
-        final int headerLength = source.getInt(index + FrameDescriptor.HEADER_LENGTH_OFFSET, BYTE_ORDER);
-        FrameDescriptor.checkHeaderLength(headerLength, frameLength);
-        sink.onFrame(
-                frame.wrap(source, index + HEADER_OFFSET, headerLength, frameLength - Integer.BYTES - headerLength));
+        sink.onFrame(framing.wrap(frame, source, index, frameLength));
     }
 
     private void gather(DirectBuffer chunk, int index, int length) {

@@ -70,6 +70,10 @@ final class InboundGuard {
         }
     }
 
+    RequestMemory.@Nullable Reservation takeReservation() {
+        return account == null ? null : account.takeReservation();
+    }
+
     void updateMemory(FrameAssembler assembler) {
         if (account != null) {
             account.update(assembler);

@@ -47,6 +47,12 @@ final class MemoryAccount {
         return isGranted() && memory.waitingCount() > 0;
     }
 
+    RequestMemory.@Nullable Reservation takeReservation() {
+        final RequestMemory.Reservation taken = reservation;
+        reservation = null;
+        return taken;
+    }
+
     void releaseReservation() {
         if (reservation != null) {
             memory.release(reservation);

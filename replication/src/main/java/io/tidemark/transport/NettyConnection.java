@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>OPEN</td><td>closed by us or the peer, reset, bad bytes</td><td>CLOSED</td></tr>
  * </table>
  */
-final class NettyConnection implements Connection, FrameSink {
+final class NettyConnection implements RawConnection, FrameSink {
     private enum State {
         CONNECTING,
         OPEN,
@@ -47,6 +47,7 @@ final class NettyConnection implements Connection, FrameSink {
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
     private final UnsafeBuffer decrypted = new UnsafeBuffer();
+    private Framing framing = Framing.NATIVE;
     private FrameAssembler assembler;
     private @Nullable TlsSession tls;
     private @Nullable Runnable whenConnected;
@@ -60,6 +61,7 @@ final class NettyConnection implements Connection, FrameSink {
     private boolean writableDeferred;
     private boolean closedByUs;
     private boolean isLeaving;
+    private boolean isDeliveringRest;
     private @Nullable Throwable cause;
 
     NettyConnection(
@@ -73,6 +75,12 @@ final class NettyConnection implements Connection, FrameSink {
         this.sendBuffer = new SendBuffer(channel, transport.chunks());
         this.assembler = new FrameAssembler(transport.frameLengthMax(), this);
         channel.closeFuture().addListener(onClose);
+    }
+
+    /** Call this before the connection is guarded. */
+    void useRawFraming() {
+        framing = Framing.RAW;
+        assembler = new FrameAssembler(framing, transport.frameLengthMax(), this);
     }
 
     void handler(ConnectionHandler value) {
@@ -102,7 +110,7 @@ final class NettyConnection implements Connection, FrameSink {
     /** Lets the first bytes of an accepted connection decide between TLS and plaintext. */
     void detectProtocol() {
         channel.pipeline().addFirst(new TlsDetector(this));
-        if (transport.tls().acceptsTls()) {
+        if (transport.tls().acceptsTls() || framing == Framing.RAW) {
             // The handler must not send before the decision.
             whenConnected(() -> {});
         }
@@ -260,6 +268,32 @@ final class NettyConnection implements Connection, FrameSink {
         }
     }
 
+    @Override
+    public void write(DirectBuffer bytes, int index, int length) {
+        if (state == State.OPEN) {
+            sendBuffer.copy(bytes, index, length);
+        }
+    }
+
+    @Override
+    public void write(LogSlice slice) {
+        try (slice) {
+            if (state == State.OPEN) {
+                sendBuffer.add(slice);
+            }
+        }
+    }
+
+    @Override
+    public long sendBufferBytes() {
+        return sendBuffer.chunkBytes();
+    }
+
+    @Override
+    public RequestMemory.@Nullable Reservation takeReservation() {
+        return guard == null ? null : guard.takeReservation();
+    }
+
     private boolean beginSend(int headerLength, long payloadLength) {
         transport.checkOwner();
         if (headerLength < FrameDescriptor.HEADER_LENGTH_MIN) {
@@ -390,15 +424,15 @@ final class NettyConnection implements Connection, FrameSink {
 
     @Override
     public boolean takesFrames() {
-        return reading && state == State.OPEN && !isLeaving;
+        return (reading && state == State.OPEN && !isLeaving) || isDeliveringRest;
     }
 
     @Override
     public void onFrame(Frame frame) {
+        handler().onFrame(this, frame);
         if (guard != null) {
             guard.onFrame();
         }
-        handler().onFrame(this, frame);
     }
 
     private void onChannelClosed() {
@@ -407,6 +441,10 @@ final class NettyConnection implements Connection, FrameSink {
         }
         final boolean wasConnecting = state == State.CONNECTING;
         state = State.CLOSED;
+        final FrameAssembler rest =
+                framing == Framing.RAW && !closedByUs && !wasConnecting && !(cause instanceof WireFormatException)
+                        ? assembler
+                        : null;
         // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
         assembler = new FrameAssembler(transport.frameLengthMax(), this);
         if (guard != null) {
@@ -426,10 +464,24 @@ final class NettyConnection implements Connection, FrameSink {
                 transport.release(replies);
             }
             transport.onConnectionClosed(this);
+            if (rest != null) {
+                deliverRest(rest);
+            }
             if (handler != null) {
                 handler.onClosed(this, cause);
             }
         });
+    }
+
+    private void deliverRest(FrameAssembler rest) {
+        isDeliveringRest = true;
+        try {
+            rest.resume();
+        } catch (WireFormatException e) {
+            setCause(e);
+        } finally {
+            isDeliveringRest = false;
+        }
     }
 
     private void open() {

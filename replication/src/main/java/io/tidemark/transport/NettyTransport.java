@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 public final class NettyTransport implements Transport {
     private static final int BACKLOG = 1024;
     private static final WriteBufferWaterMark WATER_MARKS = new WriteBufferWaterMark(512 * 1024, 2 * 1024 * 1024);
+
+    /** Raw replies are written piece by piece, so a peer that does not read holds little direct memory. */
+    private static final WriteBufferWaterMark RAW_WATER_MARKS = new WriteBufferWaterMark(64 * 1024, 128 * 1024);
 
     private final String name;
     private final int frameLengthMax;
@@ -212,6 +216,23 @@ public final class NettyTransport implements Transport {
 
     @Override
     public InetSocketAddress listen(String host, int port, Function<Connection, ConnectionHandler> acceptor) {
+        return bind(host, port, connection -> accept(connection, acceptor), WATER_MARKS);
+    }
+
+    /** Like {@link #listen}, for another protocol. The same TLS and limits apply. */
+    public InetSocketAddress listenRaw(String host, int port, Function<RawConnection, ConnectionHandler> acceptor) {
+        return bind(
+                host,
+                port,
+                connection -> {
+                    connection.useRawFraming();
+                    accept(connection, acceptor);
+                },
+                RAW_WATER_MARKS);
+    }
+
+    private InetSocketAddress bind(
+            String host, int port, Consumer<NettyConnection> onAccepted, WriteBufferWaterMark waterMarks) {
         checkOpen();
         final InetSocketAddress address = new InetSocketAddress(host, port);
         if (address.isUnresolved()) {
@@ -232,7 +253,8 @@ public final class NettyTransport implements Transport {
                     protected void initChannel(Channel channel) {
                         final NettyConnection connection =
                                 register(channel, configure(channel), text(channel.remoteAddress(), "unknown"));
-                        accept(connection, acceptor);
+                        channel.config().setWriteBufferWaterMark(waterMarks);
+                        onAccepted.accept(connection);
                         if (guards != null || tls.acceptsTls()) {
                             connection.detectProtocol();
                         }
@@ -252,7 +274,7 @@ public final class NettyTransport implements Transport {
         return (InetSocketAddress) bound.channel().localAddress();
     }
 
-    private void accept(NettyConnection connection, Function<Connection, ConnectionHandler> acceptor) {
+    private void accept(NettyConnection connection, Function<? super RawConnection, ConnectionHandler> acceptor) {
         if (guards != null) {
             connection.guard(guards.add(connection));
         }

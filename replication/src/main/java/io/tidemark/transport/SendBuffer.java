@@ -99,6 +99,11 @@ final class SendBuffer {
         return completedWrites;
     }
 
+    long chunkBytes() {
+        reclaim();
+        return (handedOver.size() + (current == null ? 0L : 1L)) * ChunkPool.CHUNK_BYTES;
+    }
+
     boolean hasWritesInFlight() {
         return slicesInFlight > 0 || !handedOver.isEmpty();
     }

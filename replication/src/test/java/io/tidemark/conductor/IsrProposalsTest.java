@@ -214,7 +214,18 @@ class IsrProposalsTest implements IsrProposals.Events {
     void shouldRejectGrowthWhenTheJoinerIsLeaving() {
         PartitionState from = given(ONE, TWO);
         BrokerRegistration leaving = new BrokerRegistration(
-                3, 7, 7, 7, "10.0.0.3", 7003, 1, "", "storage-3", BrokerRegistration.Status.LEAVING, Schema.VERSION);
+                3,
+                7,
+                7,
+                7,
+                "10.0.0.3",
+                7003,
+                1,
+                "",
+                "storage-3",
+                BrokerRegistration.Status.LEAVING,
+                Schema.VERSION,
+                null);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));

@@ -29,7 +29,8 @@ final class Fixtures {
                 "",
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
@@ -44,7 +45,8 @@ final class Fixtures {
                 rack,
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -59,7 +61,8 @@ final class Fixtures {
                 broker.rack(),
                 broker.storageId(),
                 BrokerRegistration.Status.LEAVING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

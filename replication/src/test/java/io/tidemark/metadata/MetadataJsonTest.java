@@ -55,7 +55,18 @@ class MetadataJsonTest {
                         + "\"host\":\"h\",\"port\":9092,\"lanes\":1,\"rack\":\"r\","
                         + "\"storageId\":\"s\",\"status\":\"LEAVING\",\"schemaVersion\":1}",
                 text(MetadataJson.encode(new BrokerRegistration(
-                        3, 12, 5, 4, "h", 9092, 1, "r", "s", BrokerRegistration.Status.LEAVING, Schema.VERSION))));
+                        3,
+                        12,
+                        5,
+                        4,
+                        "h",
+                        9092,
+                        1,
+                        "r",
+                        "s",
+                        BrokerRegistration.Status.LEAVING,
+                        Schema.VERSION,
+                        null))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
                         + "\"replicationFactor\":2,\"minIsr\":1,\"durability\":\"FSYNCED\",\"revision\":0}",
@@ -150,7 +161,8 @@ class MetadataJsonTest {
                 valid,
                 valid,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);
 

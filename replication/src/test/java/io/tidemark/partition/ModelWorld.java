@@ -221,7 +221,8 @@ final class ModelWorld {
                         "",
                         "",
                         BrokerRegistration.Status.RUNNING,
-                        Schema.VERSION));
+                        Schema.VERSION,
+                        null));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 

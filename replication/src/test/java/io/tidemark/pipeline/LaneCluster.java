@@ -66,7 +66,8 @@ final class LaneCluster implements AutoCloseable {
                         "",
                         "storage-" + node.id,
                         BrokerRegistration.Status.RUNNING,
-                        Schema.VERSION));
+                        Schema.VERSION,
+                        null));
             }
         }
         for (LaneNode node : nodes) {

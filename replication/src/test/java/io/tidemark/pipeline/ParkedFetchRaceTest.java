@@ -166,7 +166,8 @@ class ParkedFetchRaceTest {
                     "",
                     "",
                     BrokerRegistration.Status.RUNNING,
-                    Schema.VERSION);
+                    Schema.VERSION,
+                    null);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

@@ -34,7 +34,8 @@ import picocli.CommandLine.Spec;
         name = "broker",
         description = {
             "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
-            "Prints one line when it is ready: ready broker=ID address=HOST:PORT [http=HOST:PORT] data=DIR"
+            "Prints one line when it is ready: ready broker=ID address=HOST:PORT [http=HOST:PORT]"
+                    + " [kafka=HOST:PORT] data=DIR"
         })
 class BrokerCommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
@@ -80,6 +81,12 @@ class BrokerCommand implements Callable<Integer> {
 
     @Option(names = "--port", paramLabel = "PORT", description = "The TCP port (default: the system chooses one).")
     private @Nullable Integer port;
+
+    @Option(
+            names = "--kafka-port",
+            paramLabel = "PORT",
+            description = "Also serve Kafka clients, on this port; 0 lets the system choose one (default: off).")
+    private @Nullable Integer kafkaPort;
 
     @Option(names = "--rack", paramLabel = "NAME", description = "The broker's rack; replicas are spread across racks.")
     private @Nullable String rack;
@@ -146,6 +153,9 @@ class BrokerCommand implements Callable<Integer> {
                     .println(READY + broker.brokerId() + " address=" + broker.address()
                             + broker.httpAddress()
                                     .map(address -> " http=" + address)
+                                    .orElse("")
+                            + broker.kafkaAddress()
+                                    .map(address -> " kafka=" + address)
                                     .orElse("") + " data="
                             + checked.dataDirectory().toAbsolutePath());
             terminal.out().flush();
@@ -188,6 +198,7 @@ class BrokerCommand implements Callable<Integer> {
         set(properties, "advertised.host", advertisedHost);
         set(properties, "advertised.port", advertisedPort);
         set(properties, "port", port);
+        set(properties, "kafka.port", kafkaPort);
         set(properties, "rack", rack);
         set(properties, "http.listen", http);
         set(properties, "on.coordination.loss", onCoordinationLoss);

@@ -76,6 +76,7 @@ final class ReassignmentPlan {
                 broker.rack(),
                 "",
                 broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
     }
 }

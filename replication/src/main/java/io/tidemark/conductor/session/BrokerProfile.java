@@ -1,9 +1,11 @@
 package io.tidemark.conductor.session;
 
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.Endpoint;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings with which a broker registers.
@@ -23,7 +25,8 @@ public record BrokerProfile(
         String storageId,
         Path dataDirectory,
         Duration sessionTtl,
-        boolean outlivesSessions) {
+        boolean outlivesSessions,
+        @Nullable Endpoint kafka) {
     BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,
@@ -36,6 +39,7 @@ public record BrokerProfile(
                 rack,
                 storageId,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                kafka);
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The client's end of an in-process connection. Owned by the client's thread. */
-final class ClientEnd extends LocalConnection {
+public final class ClientEnd extends LocalConnection {
     private final List<? extends LocalLane> lanes;
     private final ConnectionHandler handler;
 
@@ -16,6 +16,7 @@ final class ClientEnd extends LocalConnection {
     private final ArrayDeque<LocalMessage> backlog = new ArrayDeque<>();
 
     private @Nullable LocalLane lane;
+    private long backlogBytes;
     private boolean opened;
     private boolean closed;
     private boolean reading = true;
@@ -37,6 +38,7 @@ final class ClientEnd extends LocalConnection {
             lane = laneNamedBy(request.frame());
         }
         backlog.add(request);
+        backlogBytes += request.size();
         // There is no system call to amortize, so the lane can start before the sender flushes.
         flush();
     }
@@ -51,13 +53,19 @@ final class ClientEnd extends LocalConnection {
 
     @Override
     public void flush() {
-        while (lane != null && !backlog.isEmpty() && channel.offerRequest(lane, backlog.getFirst())) {
+        while (lane != null && !backlog.isEmpty()) {
+            // The lane owns the request once it is published.
+            int size = backlog.getFirst().size();
+            if (!channel.offerRequest(lane, backlog.getFirst())) {
+                return;
+            }
             backlog.removeFirst();
+            backlogBytes -= size;
         }
     }
 
     /** Calls the handler for everything that has happened, except the close; returns the number of events. */
-    int poll() {
+    public int poll() {
         if (lane != null && lane.isClosed()) {
             close();
         }
@@ -104,11 +112,16 @@ final class ClientEnd extends LocalConnection {
         return count;
     }
 
-    boolean hasBacklog() {
+    /** Returns the size of the requests that the lane has not handled yet. */
+    public long unhandledBytes() {
+        return backlogBytes + channel.publishedBytes();
+    }
+
+    public boolean hasBacklog() {
         return !backlog.isEmpty();
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 
@@ -139,6 +152,7 @@ final class ClientEnd extends LocalConnection {
             channel.closeByClient();
             backlog.forEach(LocalMessage::release);
             backlog.clear();
+            backlogBytes = 0;
             if (lane != null) {
                 lane.wakeUp();
             }

@@ -1,6 +1,5 @@
 package io.tidemark.transport.local;
 
-import io.tidemark.transport.Transport;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,9 +13,11 @@ final class LocalChannel {
 
     private static final int POOL_SIZE = 64;
 
-    private final Transport client;
+    private final Runnable wakeClient;
+    private final String peer;
+    private final boolean ownsRequestPool;
     private final @Nullable String principal;
-    private final Queue<LocalMessage> requestPool = new ManyToManyConcurrentArrayQueue<>(POOL_SIZE);
+    private final Queue<LocalMessage> requestPool;
     private final Queue<LocalMessage> replyPool = new ManyToManyConcurrentArrayQueue<>(POOL_SIZE);
 
     /** Bounded by the requests in flight: the thread that sends requests also drains this queue. */
@@ -27,14 +28,30 @@ final class LocalChannel {
     private volatile boolean closedByClient;
     private volatile boolean closedByLane;
 
-    LocalChannel(Transport client, @Nullable String principal) {
-        this.client = client;
+    LocalChannel(
+            Runnable wakeClient,
+            @Nullable String principal,
+            String peer,
+            @Nullable Queue<LocalMessage> sharedRequestPool) {
+        this.wakeClient = wakeClient;
+        this.peer = peer;
+        this.ownsRequestPool = sharedRequestPool == null;
+        this.requestPool =
+                sharedRequestPool == null ? new ManyToManyConcurrentArrayQueue<>(POOL_SIZE) : sharedRequestPool;
         this.principal = principal;
     }
 
     @Nullable
     String principal() {
         return principal;
+    }
+
+    String peer() {
+        return peer;
+    }
+
+    int publishedBytes() {
+        return publishedBytes.get();
     }
 
     LocalMessage newRequest() {
@@ -47,7 +64,7 @@ final class LocalChannel {
 
     private LocalMessage take(Queue<LocalMessage> pool) {
         LocalMessage pooled = pool.poll();
-        return pooled != null ? pooled : new LocalMessage(this, pool);
+        return pooled != null ? pooled.reuseOn(this) : new LocalMessage(this, pool);
     }
 
     /** Publishes a request, unless the lane applies back pressure. */
@@ -87,13 +104,15 @@ final class LocalChannel {
     }
 
     void wakeClient() {
-        client.wakeUp();
+        wakeClient.run();
     }
 
     void closeByClient() {
         closedByClient = true;
         discardReplies();
-        free(requestPool);
+        if (ownsRequestPool) {
+            free(requestPool);
+        }
         free(replyPool);
     }
 
@@ -121,7 +140,7 @@ final class LocalChannel {
         }
     }
 
-    private static void free(Queue<LocalMessage> pool) {
+    static void free(Queue<LocalMessage> pool) {
         for (LocalMessage message = pool.poll(); message != null; message = pool.poll()) {
             message.free();
         }

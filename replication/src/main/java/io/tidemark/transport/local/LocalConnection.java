@@ -10,7 +10,7 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** One end of an in-process connection. Owned by one thread. */
-abstract class LocalConnection implements Connection {
+public abstract class LocalConnection implements Connection {
     /** Far above the ids of the owner's sockets; the conductor uses the remaining bits for the lane. */
     private static final long FIRST_ID = 1L << 48;
 
@@ -33,7 +33,7 @@ abstract class LocalConnection implements Connection {
 
     @Override
     public final String remoteAddress() {
-        return "in-process";
+        return channel.peer();
     }
 
     @Override

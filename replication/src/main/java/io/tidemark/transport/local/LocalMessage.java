@@ -23,15 +23,20 @@ public final class LocalMessage {
     private static final int POOLED_BYTES_MAX = 512 * 1024;
     private static final byte[] EMPTY = {};
 
-    private final LocalChannel channel;
     private final Queue<LocalMessage> pool;
     private final UnsafeBuffer buffer = new UnsafeBuffer(EMPTY);
     private final LogSlice lease = new LogSlice();
     private final Frame frame = new Frame();
+    private LocalChannel channel;
 
     LocalMessage(LocalChannel channel, Queue<LocalMessage> pool) {
         this.channel = channel;
         this.pool = pool;
+    }
+
+    LocalMessage reuseOn(LocalChannel next) {
+        channel = next;
+        return this;
     }
 
     LocalChannel channel() {

@@ -47,7 +47,8 @@ public final class LocalTransport implements Transport {
         if (port != localPort || !host.equals(localHost)) {
             return network.connect(host, port, timeoutNs, handler);
         }
-        ClientEnd connection = new ClientEnd(new LocalChannel(network, principal), count++, lanes, handler);
+        ClientEnd connection = new ClientEnd(
+                new LocalChannel(network::wakeUp, principal, "in-process", null), count++, lanes, handler);
         connections.add(connection);
         network.wakeUp();
         return connection;

@@ -45,7 +45,8 @@ public final class Records {
                 "",
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION);
+                Schema.VERSION,
+                null);
     }
 
     /** Stores a topic and the record of its one partition. */

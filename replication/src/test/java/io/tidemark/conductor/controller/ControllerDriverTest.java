@@ -161,7 +161,8 @@ class ControllerDriverTest {
                                 "",
                                 "storage-1",
                                 BrokerRegistration.Status.RUNNING,
-                                Schema.VERSION)),
+                                Schema.VERSION,
+                                null)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 

@@ -372,7 +372,8 @@ class BrokerSessionTest {
                             storageId,
                             Path.of("data"),
                             VirtualCluster.TTL,
-                            outlivesSessions),
+                            outlivesSessions,
+                            null),
                     cluster.random(),
                     this);
             BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {

@@ -116,7 +116,8 @@ class ClusterWatchTest {
                 "",
                 "storage-" + broker,
                 BrokerRegistration.Status.RUNNING,
-                Schema.VERSION));
+                Schema.VERSION,
+                null));
     }
 
     private void put(Key key, byte[] value) {

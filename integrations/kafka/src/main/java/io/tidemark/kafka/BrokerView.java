@@ -1,0 +1,102 @@
+package io.tidemark.kafka;
+
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.internal.ProtocolListener;
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.Endpoint;
+import io.tidemark.transport.ConnectionProblem;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.PartitionLanes;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** What handlers know about their broker and its cluster. Listener thread only. */
+final class BrokerView {
+    private final ProtocolListener.Context context;
+    private final Endpoint endpoint;
+    private final PeerLinks peers;
+    private final MessageWriter writer = new MessageWriter();
+    private final MessageReader reader = new MessageReader();
+
+    BrokerView(ProtocolListener.Context context, Endpoint endpoint, PeerLinks peers) {
+        this.context = context;
+        this.endpoint = endpoint;
+        this.peers = peers;
+    }
+
+    BrokerConfig config() {
+        return context.config();
+    }
+
+    ClusterImage image() {
+        return context.image().get();
+    }
+
+    long nowNs() {
+        return context.clock().nanoTime();
+    }
+
+    /** Shared by all handlers: send each request before encoding the next. */
+    MessageWriter writer() {
+        return writer;
+    }
+
+    MessageReader reader() {
+        return reader;
+    }
+
+    PeerLinks peers() {
+        return peers;
+    }
+
+    /** Logs a warning, at a limited rate. */
+    void report(ConnectionProblem problem, String details) {
+        context.limits().problems().onProblem(problem, details);
+    }
+
+    int laneOf(UUID topicId, int partition) {
+        return PartitionLanes.laneOf(
+                topicId.getMostSignificantBits(),
+                topicId.getLeastSignificantBits(),
+                Math.max(0, partition),
+                context.lanes().size());
+    }
+
+    /** Returns null unless the broker is this one, or is registered with a Kafka port. */
+    @Nullable
+    Endpoint endpointOf(ClusterImage image, int brokerId) {
+        if (brokerId == config().brokerId()) {
+            return endpoint;
+        }
+        BrokerRegistration broker = image.brokers().get(brokerId);
+        return broker == null ? null : broker.kafka();
+    }
+
+    /** A broker as Kafka clients see it. */
+    record Node(int id, Endpoint endpoint, @Nullable String rack) {}
+
+    List<Node> nodes(ClusterImage image) {
+        Map<Integer, Node> nodes = new TreeMap<>();
+        image.brokers().forEach((id, broker) -> {
+            if (broker.kafka() != null) {
+                nodes.put(id, node(id, broker.kafka(), broker.rack()));
+            }
+        });
+        nodes.put(config().brokerId(), node(config().brokerId(), endpoint, config().rack()));
+        return List.copyOf(nodes.values());
+    }
+
+    private static Node node(int id, Endpoint endpoint, String rack) {
+        return new Node(id, endpoint, rack.isEmpty() ? null : rack);
+    }
+
+    /** Returns this broker if clients cannot reach the controller, because any broker forwards admin requests. */
+    int controllerId(ClusterImage image) {
+        return endpointOf(image, image.controllerBroker()) == null ? config().brokerId() : image.controllerBroker();
+    }
+}

@@ -1,0 +1,215 @@
+package io.tidemark.kafka;
+
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.security.Principal;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.security.internal.Caller;
+import io.tidemark.transport.Connection;
+import io.tidemark.transport.Frame;
+import io.tidemark.transport.local.ClientEnd;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.WireFormatException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An authenticated client, through which handlers send native requests with its rights. Listener thread only.
+ *
+ * <p>No callback runs after the client's connection has closed, and losing a lane closes that connection.
+ */
+final class ClientSession {
+    /** What a handler keeps for the life of a connection. */
+    interface State {
+        void close();
+    }
+
+    /** Lets the controller report its own timeout. */
+    private static final long FORWARD_GRACE_MS = 5_000;
+
+    private static final DirectBuffer NO_PAYLOAD = new UnsafeBuffer(new byte[0]);
+
+    private final KafkaListener listener;
+    private final KafkaConnection connection;
+    private final Principal principal;
+    private final String peer;
+    private final @Nullable Caller caller;
+    private final Map<Integer, LaneLink> links = new HashMap<>();
+    private final List<ClientEnd> ends = new ArrayList<>();
+    private final Map<Class<?>, State> states = new HashMap<>();
+    private final Set<Timers.Timer> timers = new HashSet<>();
+
+    ClientSession(KafkaListener listener, KafkaConnection connection, Principal principal, String peer) {
+        this.listener = listener;
+        this.connection = connection;
+        this.principal = principal;
+        this.peer = peer;
+        this.caller = listener.context().security().access().caller(principal, peer);
+    }
+
+    /** For replies built from the cluster image, which no lane checks. Logs no denial. */
+    boolean maySee(ResourceType type, String name) {
+        return caller == null || caller.maySee(type, name);
+    }
+
+    /** Returns null if the client has the right. Otherwise logs the denial and returns its text. */
+    @Nullable
+    String check(Right right, ResourceType type, String name) {
+        return caller == null ? null : caller.check(right, type, name);
+    }
+
+    /** Sends the encoded request to a lane of this broker, and sets its correlation id. */
+    void send(int lane, MessageWriter request, Consumer<Frame> onReply) {
+        send(lane, request, NO_PAYLOAD, 0, 0, onReply);
+    }
+
+    /** Also copies a payload. Without a callback, any reply is taken as an error and closes the connection. */
+    void send(
+            int lane,
+            MessageWriter request,
+            DirectBuffer payload,
+            int index,
+            int length,
+            @Nullable Consumer<Frame> onReply) {
+        LaneLink link = links.get(lane);
+        if (link == null) {
+            link = new LaneLink(lane);
+            links.put(lane, link);
+            ends.add(link.end);
+        }
+        link.register(request, onReply);
+        link.end.send(request.buffer(), 0, request.length(), payload, index, length);
+    }
+
+    /** Sends to another broker with this broker's rights. The caller must have authorized the request. */
+    void sendAsBroker(
+            BrokerRegistration target,
+            int lane,
+            MessageWriter request,
+            long timeoutMs,
+            Consumer<Frame> onReply,
+            Runnable onLost) {
+        if (FrameDescriptor.frameLength(request.length(), 0) > FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT) {
+            throw new WireFormatException("the request is too large to forward: bytes=" + request.length());
+        }
+        listener.broker()
+                .peers()
+                .send(
+                        target,
+                        lane,
+                        request,
+                        timeoutMs,
+                        frame -> connection.run(() -> onReply.accept(frame)),
+                        () -> connection.run(onLost));
+    }
+
+    /** Has a lane authorize the command, and forwards it if another broker is the controller. */
+    void admin(AdminCommand command, Consumer<AdminReply> onReply) {
+        BrokerView broker = listener.broker();
+        command.encode(broker.writer(), 0);
+        send(0, broker.writer(), frame -> {
+            AdminReply reply = adminReply(frame);
+            ClusterImage image = broker.image();
+            BrokerRegistration controller = image.brokers().get(image.controllerBroker());
+            if (reply.code() != ErrorCode.NOT_CONTROLLER
+                    || controller == null
+                    || controller.broker() == broker.config().brokerId()) {
+                onReply.accept(reply);
+                return;
+            }
+            command.encode(broker.writer(), 0);
+            sendAsBroker(
+                    controller,
+                    0,
+                    broker.writer(),
+                    Math.max(0, command.timeoutMs()) + FORWARD_GRACE_MS,
+                    forwarded -> onReply.accept(adminReply(forwarded)),
+                    () -> onReply.accept(AdminReply.of(
+                            ErrorCode.NOT_CONTROLLER,
+                            "no reply from the controller: brokerId=" + controller.broker())));
+        });
+    }
+
+    private AdminReply adminReply(Frame frame) {
+        return AdminReply.decode(
+                listener.broker().reader().adminReply(frame.buffer(), frame.headerIndex(), frame.headerLength()));
+    }
+
+    Timers.Timer schedule(long delayMs, Runnable task) {
+        return listener.timers().schedule(delayMs, timers, () -> connection.run(task));
+    }
+
+    <S extends State> S state(Class<S> type, Supplier<S> create) {
+        return type.cast(states.computeIfAbsent(type, key -> create.get()));
+    }
+
+    void disconnect() {
+        connection.close();
+    }
+
+    /** Delivers replies, and offers requests that the lanes had no room for. */
+    void poll() {
+        // Callbacks may open further links.
+        for (int i = 0; i < ends.size(); i++) {
+            ClientEnd end = ends.get(i);
+            end.poll();
+            if (end.isClosed()) {
+                connection.closeAfterReplies();
+            }
+        }
+    }
+
+    boolean hasBacklog() {
+        for (ClientEnd end : ends) {
+            if (end.hasBacklog()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the size of the requests that the lanes have not handled yet. */
+    long unhandledBytes() {
+        long bytes = 0;
+        for (ClientEnd end : ends) {
+            bytes += end.unhandledBytes();
+        }
+        return bytes;
+    }
+
+    void close() {
+        ends.forEach(ClientEnd::close);
+        List.copyOf(timers).forEach(Timers.Timer::cancel);
+        states.values().forEach(State::close);
+    }
+
+    private final class LaneLink extends NativeLink {
+        private final ClientEnd end;
+
+        LaneLink(int lane) {
+            super(lane, "");
+            end = listener.connector().connect(principal, peer, connection::wakeUp, this);
+        }
+
+        @Override
+        public void onFrame(Connection from, Frame frame) {
+            if (connection.isOpen()) {
+                super.onFrame(from, frame);
+            }
+        }
+    }
+}

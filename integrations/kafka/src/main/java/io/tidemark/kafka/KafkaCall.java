@@ -1,0 +1,92 @@
+package io.tidemark.kafka;
+
+import io.tidemark.transport.RawConnection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+/** One request, from its arrival until its reply is written. Listener thread only. */
+final class KafkaCall {
+    private final KafkaConnection connection;
+    private final Api api;
+    private final RequestHeaderData header;
+    private final List<SliceRecords> records = new ArrayList<>();
+    private long heapBytes;
+    private @Nullable EncodedReply reply;
+    private boolean isComplete;
+
+    KafkaCall(KafkaConnection connection, Api api, RequestHeaderData header, long heapBytes) {
+        this.connection = connection;
+        this.api = api;
+        this.header = header;
+        this.heapBytes = heapBytes;
+    }
+
+    Api api() {
+        return api;
+    }
+
+    short version() {
+        return header.requestApiVersion();
+    }
+
+    String clientId() {
+        return Objects.requireNonNullElse(header.clientId(), "");
+    }
+
+    ClientSession session() {
+        return connection.session();
+    }
+
+    SaslLogin login() {
+        return connection.login();
+    }
+
+    /** Returns empty records for the reply. Their leases end with this call, whether or not they are sent. */
+    SliceRecords newRecords() {
+        SliceRecords created = new SliceRecords();
+        records.add(created);
+        return created;
+    }
+
+    /** Encodes the reply, which is sent after those of all earlier requests. */
+    void reply(ApiMessage response) {
+        complete(EncodedReply.of(header.correlationId(), api.hasTaggedReplyHeader(version()), response, version()));
+    }
+
+    /** Completes a request that has no reply. */
+    void noReply() {
+        complete(null);
+    }
+
+    void complete(@Nullable EncodedReply encoded) {
+        if (isComplete) {
+            throw new IllegalStateException("the request is already complete: api=" + api);
+        }
+        isComplete = true;
+        reply = encoded;
+        long addedBytes = encoded == null ? 0 : encoded.heapBytes();
+        heapBytes += addedBytes;
+        connection.onCompleted(addedBytes);
+    }
+
+    boolean isComplete() {
+        return isComplete;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Writes as much of the reply as the socket takes, and returns whether nothing remains. */
+    boolean writeTo(RawConnection socket) {
+        return isComplete && (reply == null || reply.writeTo(socket));
+    }
+
+    void release() {
+        records.forEach(SliceRecords::clear);
+    }
+}

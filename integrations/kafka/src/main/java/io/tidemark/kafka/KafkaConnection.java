@@ -1,0 +1,352 @@
+package io.tidemark.kafka;
+
+import io.tidemark.text.LogText;
+import io.tidemark.transport.Connection;
+import io.tidemark.transport.ConnectionHandler;
+import io.tidemark.transport.ConnectionProblem;
+import io.tidemark.transport.Frame;
+import io.tidemark.transport.RawConnection;
+import io.tidemark.wire.WireFormatException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's connection: dispatches requests and writes replies in order, with back pressure. Listener thread only,
+ * except for {@link #wakeUp}.
+ *
+ * <p>Consecutive Produce requests overlap. Any other request runs alone, as in Kafka, so it sees the effects of earlier
+ * ones. A request that must wait is copied, and only then does reading pause, because pausing costs system calls.
+ */
+final class KafkaConnection implements ConnectionHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+    private static final int CALLS_MAX = 256;
+    private static final int CALL_BYTES_MAX = 1024 * 1024;
+    private static final int HEADER_BYTES_MIN = 8;
+    private static final long RECHECK_MS_MAX = 64;
+
+    private final KafkaListener listener;
+    private final RawConnection socket;
+    private final SaslLogin login;
+    private final ConnectionMemory.Account memory;
+    private final ArrayDeque<KafkaCall> calls = new ArrayDeque<>();
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final Set<Timers.Timer> recheck = new HashSet<>();
+    private final Set<Timers.Timer> drainTimeout = new HashSet<>();
+    private @Nullable ClientSession session;
+    private @Nullable ByteBuffer waiting;
+    private long callBytes;
+    private long recheckMs = 1;
+    private boolean isClosing;
+    private boolean isDraining;
+    private boolean isReleased;
+
+    KafkaConnection(KafkaListener listener, RawConnection socket) {
+        this.listener = listener;
+        this.socket = socket;
+        this.login = new SaslLogin(listener.context().security(), socket, this);
+        this.memory = listener.memory().open(() -> reject(ConnectionProblem.MEMORY_EXCEEDED, ""));
+    }
+
+    SaslLogin login() {
+        return login;
+    }
+
+    ClientSession session() {
+        if (session == null) {
+            session = new ClientSession(listener, this, login.principal(), socket.remoteAddress());
+        }
+        return session;
+    }
+
+    boolean isOpen() {
+        return socket.isOpen();
+    }
+
+    @Override
+    public void onOpen(Connection opened) {
+        login.onOpen();
+    }
+
+    @Override
+    public void onFrame(Connection from, Frame frame) {
+        try {
+            ByteBuffer request = RequestReader.bytesOf(frame);
+            memory.keep(socket.takeReservation());
+            recheckMs = 1;
+            if (!socket.isOpen()) {
+                dispatchAfterClose(takeWaiting());
+                dispatchAfterClose(request);
+            } else if (mayDispatch(request)) {
+                dispatch(request);
+            } else {
+                waiting = ByteBuffer.allocate(request.remaining()).put(request).flip();
+            }
+            applyBackPressure();
+            schedule();
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private static boolean isProduce(ByteBuffer request) {
+        return request.remaining() >= Short.BYTES && request.getShort(0) == Api.PRODUCE.key();
+    }
+
+    private boolean mayDispatch(ByteBuffer request) {
+        return listener.isServing()
+                && !isClosing
+                && (calls.isEmpty() || (calls.getLast().api() == Api.PRODUCE && isProduce(request)));
+    }
+
+    private @Nullable ByteBuffer takeWaiting() {
+        ByteBuffer request = waiting;
+        waiting = null;
+        return request;
+    }
+
+    /** A producer with acks 0 disconnects as soon as it has written its last request. */
+    private void dispatchAfterClose(@Nullable ByteBuffer request) {
+        if (request != null && !isClosing && isProduce(request)) {
+            dispatch(request);
+            releaseCalls();
+        }
+    }
+
+    private void dispatch(ByteBuffer request) {
+        RequestReader reader = listener.newReader(request);
+        if (login.expectsBareToken()) {
+            login.onBareToken(
+                    reader.readArray(reader.remaining()), newCall(Api.SASL_AUTHENTICATE, new RequestHeaderData(), 0));
+            return;
+        }
+        if (request.remaining() < HEADER_BYTES_MIN) {
+            throw new WireFormatException("the request has no header: bytes=" + request.remaining());
+        }
+        short key = request.getShort(0);
+        short version = request.getShort(Short.BYTES);
+        ApiRegistry.Served<?> served = listener.apis().find(key);
+        if (served != null && served.supports(version)) {
+            dispatch(served, version, reader);
+        } else if (key == Api.API_VERSIONS.key()) {
+            // A reply in version 0 tells a newer client which version to use.
+            newCall(Api.API_VERSIONS, new RequestHeaderData().setCorrelationId(request.getInt(Integer.BYTES)), 0)
+                    .reply(listener.apis().versions().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+        } else {
+            rejectUnsupported(key, version);
+        }
+    }
+
+    private <R extends ApiMessage> void dispatch(ApiRegistry.Served<R> served, short version, RequestReader reader) {
+        Api api = served.api();
+        R request = served.requests().get();
+        if (!login.permits(api)) {
+            reject(ConnectionProblem.NOT_AUTHENTICATED, "");
+        } else if (version < request.lowestSupportedVersion()) {
+            rejectUnsupported(api.key(), version);
+        } else {
+            RequestHeaderData header = reader.decode(new RequestHeaderData(), api.requestHeaderVersion(version));
+            reader.decode(request, version);
+            served.handler().handle(request, newCall(api, header, reader.heapBytes()));
+        }
+    }
+
+    private KafkaCall newCall(Api api, RequestHeaderData header, long heapBytes) {
+        KafkaCall call = new KafkaCall(this, api, header, heapBytes);
+        calls.add(call);
+        callBytes += heapBytes;
+        return call;
+    }
+
+    void onCompleted(long replyBytes) {
+        callBytes += replyBytes;
+    }
+
+    /** Runs a handler's callback, unless the connection has closed. */
+    void run(Runnable callback) {
+        if (socket.isOpen()) {
+            try {
+                callback.run();
+                schedule();
+            } catch (RuntimeException | Error e) {
+                fail(e);
+            }
+        }
+    }
+
+    /** Makes the listener call {@link #advance} soon. Any thread. */
+    void wakeUp() {
+        if (schedule()) {
+            listener.wakeUp();
+        }
+    }
+
+    private boolean schedule() {
+        boolean isNew = !isScheduled.getAndSet(true);
+        if (isNew) {
+            listener.onReady(this);
+        }
+        return isNew;
+    }
+
+    /** Takes the lanes' replies, writes the client's, and dispatches the request that waited for them. */
+    void advance() {
+        isScheduled.set(false);
+        if (isReleased) {
+            return;
+        }
+        try {
+            if (session != null) {
+                session.poll();
+            }
+            writeReplies();
+            ByteBuffer next = waiting;
+            if (next != null && socket.isOpen() && mayDispatch(next)) {
+                waiting = null;
+                dispatch(next);
+                writeReplies();
+            }
+            socket.flush();
+            if (isClosing) {
+                close();
+            }
+            applyBackPressure();
+            scheduleRecheck();
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+        if (isDraining && (isClosing || !hasBacklog())) {
+            release();
+        }
+    }
+
+    private void writeReplies() {
+        while (!calls.isEmpty() && calls.getFirst().writeTo(socket)) {
+            KafkaCall done = calls.removeFirst();
+            callBytes -= done.heapBytes();
+            done.release();
+        }
+    }
+
+    private void applyBackPressure() {
+        long queuedBytes = queuedBytes();
+        memory.update(callBytes + socket.sendBufferBytes() + (waiting == null ? 0 : waiting.capacity()), queuedBytes);
+        boolean isFull = calls.size() >= CALLS_MAX
+                || callBytes >= CALL_BYTES_MAX
+                || hasBacklog()
+                || (memory.isShort() && (queuedBytes > 0 || !calls.isEmpty()));
+        socket.setReading(waiting == null && !isFull && !isClosing);
+    }
+
+    /** Nothing signals that a lane has room, has handled a request without a reply, or that the last bytes are sent. */
+    private void scheduleRecheck() {
+        boolean isNeeded = hasBacklog()
+                || socket.sendBufferBytes() > 0
+                || (queuedBytes() > 0 && (calls.isEmpty() || memory.isShort()));
+        if (isNeeded && recheck.isEmpty()) {
+            listener.timers().schedule(recheckMs, recheck, this::schedule);
+            recheckMs = Math.min(RECHECK_MS_MAX, 2 * recheckMs);
+        }
+    }
+
+    private boolean hasBacklog() {
+        return session != null && session.hasBacklog();
+    }
+
+    private long queuedBytes() {
+        return session == null ? 0 : session.unhandledBytes();
+    }
+
+    @Override
+    public void onReadComplete(Connection from) {
+        // The duty cycle that follows writes the replies.
+    }
+
+    @Override
+    public void onWritable(Connection from) {
+        schedule();
+    }
+
+    @Override
+    public boolean hasPendingRequests() {
+        return !calls.isEmpty();
+    }
+
+    private void fail(Throwable cause) {
+        LOG.debug("a Kafka request failed: peer={}", socket.remoteAddress(), cause);
+        if (cause instanceof WireFormatException) {
+            reject(ConnectionProblem.MALFORMED_REQUEST, ", cause=" + cause.getMessage());
+        } else {
+            StackTraceElement[] stack = cause.getStackTrace();
+            reject(
+                    ConnectionProblem.REQUEST_FAILED,
+                    ", cause=" + LogText.escape(cause) + (stack.length == 0 ? "" : ", at=" + stack[0]));
+        }
+    }
+
+    private void rejectUnsupported(short key, short version) {
+        reject(ConnectionProblem.UNSUPPORTED_KAFKA_REQUEST, ", apiKey=" + key + ", version=" + version);
+    }
+
+    private void reject(ConnectionProblem problem, String details) {
+        socket.report(problem, details);
+        close();
+    }
+
+    /** Accepts no more requests, and closes after writing the replies that are ready. */
+    void closeAfterReplies() {
+        isClosing = true;
+    }
+
+    void close() {
+        isClosing = true;
+        socket.close();
+    }
+
+    @Override
+    public void onClosed(Connection closed, @Nullable Throwable cause) {
+        try {
+            dispatchAfterClose(takeWaiting());
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+        if (isClosing || !hasBacklog()) {
+            release();
+        } else {
+            isDraining = true;
+            releaseCalls();
+            listener.timers()
+                    .schedule(listener.context().config().transferTimeout().toMillis(), drainTimeout, this::release);
+            schedule();
+        }
+    }
+
+    private void releaseCalls() {
+        calls.forEach(KafkaCall::release);
+        calls.clear();
+        callBytes = 0;
+    }
+
+    /** Frees everything once the socket has closed. */
+    void release() {
+        isReleased = true;
+        listener.onReleased(this);
+        List.copyOf(recheck).forEach(Timers.Timer::cancel);
+        List.copyOf(drainTimeout).forEach(Timers.Timer::cancel);
+        releaseCalls();
+        memory.close();
+        if (session != null) {
+            session.close();
+            session = null;
+        }
+    }
+}

@@ -1,0 +1,242 @@
+package io.tidemark.kafka;
+
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.internal.ProtocolListener;
+import io.tidemark.controller.Endpoint;
+import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.RawConnection;
+import io.tidemark.transport.Transport;
+import io.tidemark.transport.TransportException;
+import io.tidemark.transport.local.LocalConnector;
+import io.tidemark.wire.ErrorCode;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The agent that owns the Kafka port. A duty cycle visits only the connections that have work. */
+final class KafkaListener implements ProtocolListener {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
+    private static final long PARK_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int FIELDS_MIN = 1 << 16;
+    private static final int FIELDS_MAX = 1 << 20;
+
+    private final Context context;
+    private final Timers timers;
+    private final LocalConnector connector;
+    private final ConnectionMemory memory;
+    private final int fieldsMax;
+    private final CompletableFuture<Endpoint> endpoint = new CompletableFuture<>();
+    private final Set<KafkaConnection> connections = new HashSet<>();
+    private final Queue<KafkaConnection> ready = new ConcurrentLinkedQueue<>();
+    private volatile @Nullable Transport transport;
+    private volatile boolean hasBrokerStarted;
+    private volatile boolean isStopping;
+    private volatile @Nullable Thread parkedThread;
+    private @Nullable BrokerView broker;
+    private @Nullable ApiRegistry apis;
+    private boolean isServing;
+    private boolean hasParked;
+
+    KafkaListener(Context context) {
+        long budgetBytes = context.config().requestMemoryBytes();
+        this.context = context;
+        this.timers = new Timers(context.clock());
+        this.connector = new LocalConnector(context.lanes());
+        this.memory = new ConnectionMemory(context.limits().clientMemory(), budgetBytes / 2);
+        this.fieldsMax =
+                (int) Math.max(FIELDS_MIN, Math.min(FIELDS_MAX, budgetBytes / 8 / RequestReader.HEAP_BYTES_PER_FIELD));
+    }
+
+    @Override
+    public void onStart() {
+        try {
+            Transport opened = context.transports().open(roleName());
+            transport = opened;
+            Endpoint advertised = bind(opened);
+            broker = new BrokerView(context, advertised, new PeerLinks(opened, timers, context.image()));
+            endpoint.complete(advertised);
+        } catch (RuntimeException | Error e) {
+            endpoint.completeExceptionally(e);
+            throw e;
+        }
+        // Loads classes while the broker registers.
+        apis = new ApiRegistry(broker());
+        var unused = KafkaErrors.ofPartition(ErrorCode.NONE);
+    }
+
+    private Endpoint bind(Transport opened) {
+        BrokerConfig config = context.config();
+        InetSocketAddress bound;
+        try {
+            bound = ((NettyTransport) opened.unwrap()).listenRaw(config.host(), config.kafkaPort(), this::accept);
+        } catch (TransportException e) {
+            throw new TransportException("kafka.port is unusable: " + e.getMessage(), e);
+        }
+        // Clients expect an IPv6 address without brackets.
+        String host = config.kafkaAdvertisedHost().replace("[", "").replace("]", "");
+        return new Endpoint(host, config.kafkaAdvertisedPort() == 0 ? bound.getPort() : config.kafkaAdvertisedPort());
+    }
+
+    private KafkaConnection accept(RawConnection socket) {
+        KafkaConnection connection = new KafkaConnection(this, socket);
+        connections.add(connection);
+        return connection;
+    }
+
+    @Override
+    public int doWork() {
+        Transport network = transport;
+        if (network == null) {
+            return 0;
+        }
+        if (context.lanes().get(0).isClosed()) {
+            // Like the native port, so that a failed broker gives clients no stale metadata.
+            onClose();
+            return 1;
+        }
+        if (!isServing && hasBrokerStarted) {
+            isServing = true;
+            connections.forEach(KafkaConnection::wakeUp);
+        }
+        try {
+            int work = hasParked ? network.pollAfterPark() : network.poll();
+            hasParked = false;
+            return work + timers.runDue() + advanceReady();
+        } catch (InternalError fault) {
+            onMappingFault(fault);
+            return 1;
+        }
+    }
+
+    /** Bounded, so that busy lanes cannot keep the sockets waiting. */
+    private int advanceReady() {
+        int count = 0;
+        for (int max = connections.size() + 1; count < max && !ready.isEmpty(); count++) {
+            ready.remove().advance();
+        }
+        return count;
+    }
+
+    @Override
+    public void park() {
+        Transport network = transport;
+        if (network == null) {
+            parkedThread = Thread.currentThread();
+            LockSupport.parkNanos(isStopping ? 1 : PARK_NS_MAX);
+            return;
+        }
+        try {
+            network.park(isStopping || !ready.isEmpty() ? 0 : Math.min(PARK_NS_MAX, timers.nanosUntilNext()));
+            hasParked = true;
+        } catch (InternalError fault) {
+            onMappingFault(fault);
+        }
+    }
+
+    /** The JVM reports a failed read of a mapped segment late, so it is unknown whose reply is affected. */
+    private void onMappingFault(InternalError fault) {
+        LOG.warn(
+                "broker {} closes its Kafka connections, because a segment could not be read",
+                context.config().brokerId(),
+                fault);
+        connections.forEach(KafkaConnection::close);
+    }
+
+    @Override
+    public void onClose() {
+        Transport network = transport;
+        if (network == null) {
+            return;
+        }
+        transport = null;
+        try {
+            connections.forEach(KafkaConnection::close);
+            network.close();
+        } finally {
+            List.copyOf(connections).forEach(KafkaConnection::release);
+            connector.close();
+        }
+    }
+
+    @Override
+    public String roleName() {
+        return "kafka-" + context.config().brokerId();
+    }
+
+    @Override
+    public CompletableFuture<Endpoint> endpoint() {
+        return endpoint;
+    }
+
+    @Override
+    public void startServing() {
+        hasBrokerStarted = true;
+        wakeUp();
+    }
+
+    @Override
+    public void stopWaiting() {
+        isStopping = true;
+        wakeUp();
+        LockSupport.unpark(parkedThread);
+    }
+
+    void wakeUp() {
+        Transport network = transport;
+        if (network != null) {
+            network.wakeUp();
+        }
+    }
+
+    void onReady(KafkaConnection connection) {
+        ready.add(connection);
+    }
+
+    void onReleased(KafkaConnection connection) {
+        connections.remove(connection);
+    }
+
+    boolean isServing() {
+        return isServing;
+    }
+
+    RequestReader newReader(ByteBuffer request) {
+        return new RequestReader(request, fieldsMax, context.clock());
+    }
+
+    Context context() {
+        return context;
+    }
+
+    BrokerView broker() {
+        return Objects.requireNonNull(broker);
+    }
+
+    ApiRegistry apis() {
+        return Objects.requireNonNull(apis);
+    }
+
+    Timers timers() {
+        return timers;
+    }
+
+    LocalConnector connector() {
+        return connector;
+    }
+
+    ConnectionMemory memory() {
+        return memory;
+    }
+}

@@ -1,0 +1,23 @@
+package io.tidemark.transport;
+
+import io.tidemark.log.LogSlice;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An accepted connection of another protocol, whose requests start with a big-endian length. It opens when the first
+ * bytes arrive. If the peer closes it, frames held by a pause are still delivered before the close is.
+ */
+public interface RawConnection extends Connection {
+    /** Copies bytes to the send buffer, without framing. */
+    void write(DirectBuffer bytes, int index, int length);
+
+    /** Appends a slice without framing, and takes over its lease. */
+    void write(LogSlice slice);
+
+    /** Returns the memory that the send buffer holds, excluding slices. */
+    long sendBufferBytes();
+
+    /** Takes over the reservation of the frame being delivered, if it has one. The caller must release it. */
+    RequestMemory.@Nullable Reservation takeReservation();
+}
