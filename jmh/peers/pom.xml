@@ -31,6 +31,11 @@
           <artifactId>kafka_2.13</artifactId>
           <version>${peer.version}</version>
         </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-test-common-runtime</artifactId>
+          <version>${peer.version}</version>
+        </dependency>
       </dependencies>
     </profile>
     <profile>
