@@ -237,6 +237,11 @@ public final class Log implements AutoCloseable {
         }
     }
 
+    /** Returns the append time that the last append set, or -1 if it set none. Call it on the writer's thread. */
+    public long lastAppendTimeMs() {
+        return appender.lastAppendTimeMs();
+    }
+
     /**
      * Appends one record without a key, see {@link #append(byte[], byte[])}.
      *

@@ -11,6 +11,7 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ public final class ConsumeService {
         consume.fetchOffset = request.fetchOffset();
         consume.lastFetchedEpoch = request.lastFetchedEpoch();
         consume.maxBytes = Math.min(Math.max(1, request.maxBytes()), REPLY_BYTES_MAX);
+        consume.omitsRecords = request.maxBytes() == Schema.NO_RECORDS && requester.connection().isInProcess();
         consume.deadlineNs = nowNs + waitMs * MILLISECOND_NS;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         if (partition == null) {
@@ -293,6 +295,10 @@ public final class ConsumeService {
 
     private boolean replyData(
             ParkedConsume consume, Requester requester, ServedPartition partition, long highWatermark) {
+        if (consume.omitsRecords) {
+            replyEmpty(consume, requester, partition, ErrorCode.NONE);
+            return true;
+        }
         faults.onTouch(partition);
         LogSlice slice = slices[0];
         try {

@@ -17,5 +17,6 @@ final class ParkedConsume {
     int lastFetchedEpoch;
 
     int maxBytes;
+    boolean omitsRecords;
     long deadlineNs;
 }

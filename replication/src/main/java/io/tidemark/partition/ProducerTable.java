@@ -35,6 +35,7 @@ public final class ProducerTable {
     private int hour;
     private long duplicateBaseOffset = -1;
     private long duplicateNextOffset = -1;
+    private long duplicateTimestamp = -1;
 
     public ProducerTable() {
         clear();
@@ -92,6 +93,7 @@ public final class ProducerTable {
             if (entry.baseSequences[slot] == baseSequence && entry.recordCounts[slot] == recordCount) {
                 duplicateBaseOffset = entry.baseOffsets[slot];
                 duplicateNextOffset = entry.nextOffsets[slot];
+                duplicateTimestamp = entry.timestamps[slot];
                 return Check.DUPLICATE;
             }
         }
@@ -114,7 +116,7 @@ public final class ProducerTable {
 
     /**
      * Records an appended batch, in log order. Each offset uses one sequence number, even if compaction removed its
-     * record. The batch's maximum timestamp is kept only for {@link #forEach}.
+     * record.
      */
     public void onBatch(
             long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp) {
@@ -145,6 +147,11 @@ public final class ProducerTable {
 
     public long duplicateNextOffset() {
         return duplicateNextOffset;
+    }
+
+    /** Returns the maximum timestamp of the stored batch that the last duplicate matched. */
+    public long duplicateTimestamp() {
+        return duplicateTimestamp;
     }
 
     public int size() {

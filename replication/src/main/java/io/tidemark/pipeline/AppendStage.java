@@ -11,6 +11,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TimestampType;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionFollower;
 import io.tidemark.partition.PartitionId;
@@ -216,7 +217,6 @@ final class AppendStage {
         short producerEpoch = batch.producerEpoch();
         int baseSequence = batch.baseSequence();
         int records = batch.recordCount();
-        long timestamp = batch.maxTimestamp();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
         if (event.isConditional && check != ProducerTable.Check.DUPLICATE) {
             faults.touch(partition);
@@ -233,7 +233,9 @@ final class AppendStage {
         switch (check) {
             case APPEND -> {
                 faults.touch(partition);
-                event.baseOffset = partition.log.append(buffer, event.index, event.length, leaderEpoch(partition));
+                event.baseOffset = store(event, partition, buffer);
+                event.appendTimeMs = partition.log.lastAppendTimeMs();
+                long timestamp = event.appendTimeMs < 0 ? batch.maxTimestamp() : event.appendTimeMs;
                 event.nextOffset = partition.log.logEndOffset();
                 event.appended = true;
                 snapshotIfDue(partition, event.baseOffset);
@@ -251,11 +253,27 @@ final class AppendStage {
             case DUPLICATE -> {
                 event.baseOffset = producers.duplicateBaseOffset();
                 event.nextOffset = producers.duplicateNextOffset();
+                if (partition.log.config().timestampType() == TimestampType.APPEND_TIME) {
+                    event.appendTimeMs = producers.duplicateTimestamp();
+                }
             }
             case DUPLICATE_UNKNOWN -> event.fail(ErrorCode.DUPLICATE_SEQUENCE, null);
             case OUT_OF_ORDER -> event.fail(ErrorCode.OUT_OF_ORDER_SEQUENCE, null);
             case STALE_EPOCH -> event.fail(ErrorCode.STALE_PRODUCER_EPOCH, null);
             case UNKNOWN_PRODUCER -> event.fail(ErrorCode.UNKNOWN_PRODUCER, null);
+        }
+    }
+
+    private long store(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
+        try {
+            return partition.log.append(buffer, event.index, event.length, leaderEpoch(partition));
+        } catch (InvalidBatchException e) {
+            DirectBuffer corrected = event.localRequest == null ? null : MaxTimestamp.corrected(batch);
+            if (corrected == null) {
+                throw e;
+            }
+            batch.wrap(corrected, 0, event.length);
+            return partition.log.append(corrected, 0, event.length, leaderEpoch(partition));
         }
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,11 +158,11 @@ final class CompletionStage {
             if (event.acks == AppendStage.ACKS_ALL) {
                 recordCommit(event.baseOffset, event.receivedNs);
             }
-            acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset);
+            acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset, event.appendTimeMs);
             return;
         }
         partition.pending.add(
-                source, event.correlationId, event.baseOffset, event.nextOffset, event.deadlineNs, event.receivedNs);
+                source, event.correlationId, event.baseOffset, event.nextOffset, event.deadlineNs, event.receivedNs, event.appendTimeMs);
         pendingCount++;
         source.onParked();
         deadlineNs = Math.min(deadlineNs, event.deadlineNs);
@@ -190,11 +191,12 @@ final class CompletionStage {
             long correlationId = pending.correlationId(0);
             long baseOffset = pending.baseOffset(0);
             long nextOffset = pending.nextOffset(0);
+            long appendTimeMs = pending.appendTimeMs(0);
             recordCommit(baseOffset, pending.receivedNs(0));
             pending.removeFirst();
             pendingCount--;
             source.onUnparked();
-            acknowledge(source, correlationId, baseOffset, nextOffset);
+            acknowledge(source, correlationId, baseOffset, nextOffset, appendTimeMs);
         }
     }
 
@@ -205,10 +207,19 @@ final class CompletionStage {
         }
     }
 
-    private void acknowledge(InboundConnection source, long correlationId, long baseOffset, long nextOffset) {
+    private void acknowledge(InboundConnection source, long correlationId, long baseOffset, long nextOffset, long appendTimeMs) {
         ErrorCode code = AppendConditions.outcome(baseOffset);
         LaneCounters.add(counters.acksSent(), code == ErrorCode.NONE ? 1 : 0);
-        replyProduce(source, correlationId, code, Math.max(-1, baseOffset), nextOffset, "");
+        encodeProduce(correlationId, code, Math.max(-1, baseOffset), nextOffset, "");
+        int length = writer.length();
+        if (appendTimeMs >= 0 && source.connection().isInProcess()) {
+            // The Kafka listener reports the append time, which is the payload.
+            writer.buffer().putLong(length, appendTimeMs, FrameDescriptor.BYTE_ORDER);
+            source.connection().send(writer.buffer(), 0, length, writer.buffer(), length, Long.BYTES);
+            source.onSent();
+        } else {
+            source.send(writer.buffer(), 0, length);
+        }
     }
 
     private void failPending(LanePartition partition, ErrorCode code) {
@@ -303,6 +314,11 @@ final class CompletionStage {
             long baseOffset,
             long nextOffset,
             @Nullable String message) {
+        encodeProduce(correlationId, code, baseOffset, nextOffset, message);
+        source.send(writer.buffer(), 0, writer.length());
+    }
+
+    private void encodeProduce(long correlationId, ErrorCode code, long baseOffset, long nextOffset, @Nullable String message) {
         if (code != ErrorCode.NONE) {
             counters.metrics().onProduceError();
         }
@@ -312,6 +328,5 @@ final class CompletionStage {
                 .baseOffset(baseOffset)
                 .nextOffset(nextOffset)
                 .message(message == null ? code.text() : message);
-        source.send(writer.buffer(), 0, writer.length());
     }
 }

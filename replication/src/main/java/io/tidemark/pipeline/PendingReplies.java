@@ -16,6 +16,7 @@ final class PendingReplies {
     private long[] nextOffsets = new long[0];
     private long[] deadlinesNs = new long[0];
     private long[] receivedTimesNs = new long[0];
+    private long[] appendTimesMs = new long[0];
     private int head;
     private int size;
 
@@ -30,7 +31,7 @@ final class PendingReplies {
             long baseOffset,
             long nextOffset,
             long deadlineNs,
-            long receivedNs) {
+            long receivedNs, long appendTimeMs) {
         if (size == sources.length) {
             grow();
         }
@@ -46,6 +47,7 @@ final class PendingReplies {
         nextOffsets[slot] = nextOffset;
         deadlinesNs[slot] = deadlineNs;
         receivedTimesNs[slot] = receivedNs;
+        appendTimesMs[slot] = appendTimeMs;
         size++;
     }
 
@@ -82,6 +84,10 @@ final class PendingReplies {
         return receivedTimesNs[slot(index)];
     }
 
+    long appendTimeMs(int index) {
+        return appendTimesMs[slot(index)];
+    }
+
     void removeFirst() {
         sources[head] = null;
         head = slot(1);
@@ -107,6 +113,7 @@ final class PendingReplies {
         nextOffsets[to] = nextOffsets[from];
         deadlinesNs[to] = deadlinesNs[from];
         receivedTimesNs[to] = receivedTimesNs[from];
+        appendTimesMs[to] = appendTimesMs[from];
     }
 
     private void grow() {
@@ -118,6 +125,7 @@ final class PendingReplies {
         nextOffsets = Arrays.copyOf(nextOffsets, capacity);
         deadlinesNs = Arrays.copyOf(deadlinesNs, capacity);
         receivedTimesNs = Arrays.copyOf(receivedTimesNs, capacity);
+        appendTimesMs = Arrays.copyOf(appendTimesMs, capacity);
         // The ring was full: move the wrapped entries behind the end of the old arrays.
         for (int i = 0; i < head; i++) {
             copy(i, oldCapacity + i);

@@ -115,6 +115,8 @@ final class ReplicationEvent {
     long baseOffset;
     /** The appended batch's end, or the end offset for an offsets request. */
     long nextOffset;
+    /** The append time that the log gave the batch, or -1. */
+    long appendTimeMs = -1;
 
     /** Set for a successful offsets request. */
     OffsetLookup.Found found = OffsetLookup.Found.NONE;
@@ -154,6 +156,7 @@ final class ReplicationEvent {
         message = null;
         role = PartitionRole.NONE;
         appended = false;
+        appendTimeMs = -1;
         isConditional = false;
         replied = false;
         roleChanged = false;

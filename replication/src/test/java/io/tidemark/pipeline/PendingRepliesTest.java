@@ -70,7 +70,7 @@ class PendingRepliesTest {
                 waiting.nextOffset() - 1,
                 waiting.nextOffset(),
                 5,
-                -waiting.correlationId());
+                -waiting.correlationId(), -1);
     }
 
     private static void assertSame(PendingReplies pending, List<Waiting> model, String where) {

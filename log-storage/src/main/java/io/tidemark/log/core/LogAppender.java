@@ -44,6 +44,7 @@ public final class LogAppender {
     private final boolean isGathering;
     private final long timestampDifferenceMaxMs;
     private boolean isHeld;
+    private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
     /** The length of the last batch that found no space, or 0 once there is space for it. */
     private int rejectedLength;
     /** The log end including buffered batches; {@link Log#NO_OFFSET} if there are none. */
@@ -58,6 +59,10 @@ public final class LogAppender {
     /** Returns the next offset, counting buffered batches. */
     public long end() {
         return gatheredEnd == Log.NO_OFFSET ? state.view().endOffset() : gatheredEnd;
+    }
+
+    public long lastAppendTimeMs() {
+        return appendTimeMs;
     }
 
     /** Buffers appends until {@link #release}, if the durability mode supports it. */
@@ -236,10 +241,8 @@ public final class LogAppender {
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
-            final AppendTimeStamp time = isStamped
-                    ? stamp.of(
-                            batch, index, length, state.storeClock().wallClock().time(), checksum)
-                    : null;
+            appendTimeMs = isStamped ? state.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
+final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
                 throw state.fail("write to mapped memory failed verification", null);
             }
