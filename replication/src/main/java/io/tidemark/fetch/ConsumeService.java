@@ -65,7 +65,8 @@ public final class ConsumeService {
         consume.fetchOffset = request.fetchOffset();
         consume.lastFetchedEpoch = request.lastFetchedEpoch();
         consume.maxBytes = Math.min(Math.max(1, request.maxBytes()), REPLY_BYTES_MAX);
-        consume.omitsRecords = request.maxBytes() == Schema.NO_RECORDS && requester.connection().isInProcess();
+        consume.omitsRecords = request.maxBytes() == Schema.NO_RECORDS
+                && requester.connection().isInProcess();
         consume.deadlineNs = nowNs + waitMs * MILLISECOND_NS;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         if (partition == null) {

@@ -161,8 +161,7 @@ final class CompletionStage {
             acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset, event.appendTimeMs);
             return;
         }
-        partition.pending.add(
-                source, event.correlationId, event.baseOffset, event.nextOffset, event.deadlineNs, event.receivedNs, event.appendTimeMs);
+        partition.pending.add(source, event);
         pendingCount++;
         source.onParked();
         deadlineNs = Math.min(deadlineNs, event.deadlineNs);
@@ -207,7 +206,8 @@ final class CompletionStage {
         }
     }
 
-    private void acknowledge(InboundConnection source, long correlationId, long baseOffset, long nextOffset, long appendTimeMs) {
+    private void acknowledge(
+            InboundConnection source, long correlationId, long baseOffset, long nextOffset, long appendTimeMs) {
         ErrorCode code = AppendConditions.outcome(baseOffset);
         LaneCounters.add(counters.acksSent(), code == ErrorCode.NONE ? 1 : 0);
         encodeProduce(correlationId, code, Math.max(-1, baseOffset), nextOffset, "");
@@ -318,7 +318,8 @@ final class CompletionStage {
         source.send(writer.buffer(), 0, writer.length());
     }
 
-    private void encodeProduce(long correlationId, ErrorCode code, long baseOffset, long nextOffset, @Nullable String message) {
+    private void encodeProduce(
+            long correlationId, ErrorCode code, long baseOffset, long nextOffset, @Nullable String message) {
         if (code != ErrorCode.NONE) {
             counters.metrics().onProduceError();
         }

@@ -25,29 +25,23 @@ final class PendingReplies {
     }
 
     /** Inserts in order. Only a retry of a pending batch is inserted before the tail. */
-    void add(
-            InboundConnection source,
-            long correlationId,
-            long baseOffset,
-            long nextOffset,
-            long deadlineNs,
-            long receivedNs, long appendTimeMs) {
+    void add(InboundConnection source, ReplicationEvent request) {
         if (size == sources.length) {
             grow();
         }
         int index = size;
-        while (index > 0 && nextOffsets[slot(index - 1)] > nextOffset) {
+        while (index > 0 && nextOffsets[slot(index - 1)] > request.nextOffset) {
             copy(slot(index - 1), slot(index));
             index--;
         }
         int slot = slot(index);
         sources[slot] = source;
-        correlationIds[slot] = correlationId;
-        baseOffsets[slot] = baseOffset;
-        nextOffsets[slot] = nextOffset;
-        deadlinesNs[slot] = deadlineNs;
-        receivedTimesNs[slot] = receivedNs;
-        appendTimesMs[slot] = appendTimeMs;
+        correlationIds[slot] = request.correlationId;
+        baseOffsets[slot] = request.baseOffset;
+        nextOffsets[slot] = request.nextOffset;
+        deadlinesNs[slot] = request.deadlineNs;
+        receivedTimesNs[slot] = request.receivedNs;
+        appendTimesMs[slot] = request.appendTimeMs;
         size++;
     }
 

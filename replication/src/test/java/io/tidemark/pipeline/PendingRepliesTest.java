@@ -64,13 +64,13 @@ class PendingRepliesTest {
             place--;
         }
         model.add(place, waiting);
-        pending.add(
-                source,
-                waiting.correlationId(),
-                waiting.nextOffset() - 1,
-                waiting.nextOffset(),
-                5,
-                -waiting.correlationId(), -1);
+        ReplicationEvent request = new ReplicationEvent();
+        request.correlationId = waiting.correlationId();
+        request.baseOffset = waiting.nextOffset() - 1;
+        request.nextOffset = waiting.nextOffset();
+        request.deadlineNs = 5;
+        request.receivedNs = -waiting.correlationId();
+        pending.add(source, request);
     }
 
     private static void assertSame(PendingReplies pending, List<Waiting> model, String where) {

@@ -6,8 +6,14 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -42,7 +48,18 @@ final class ApiRegistry {
         add(Api.METADATA, 0, 12, MetadataRequestData::new, new MetadataHandler(broker));
         add(Api.DESCRIBE_CLUSTER, 0, 1, DescribeClusterRequestData::new, new DescribeClusterHandler(broker));
 
-        // Records.
+        // Records. librdkafka stops compressing unless Produce is advertised from version 0.
+        add(Api.PRODUCE, 0, 9, ProduceRequestData::new, new ProduceHandler(broker));
+        add(Api.FETCH, 4, 12, FetchRequestData::new, new FetchHandler(broker));
+        add(Api.LIST_OFFSETS, 1, 6, ListOffsetsRequestData::new, new ListOffsetsHandler(broker));
+        add(
+                Api.OFFSET_FOR_LEADER_EPOCH,
+                2,
+                4,
+                OffsetForLeaderEpochRequestData::new,
+                new OffsetForLeaderEpochHandler(broker));
+        add(Api.INIT_PRODUCER_ID, 0, 4, InitProducerIdRequestData::new, new InitProducerIdHandler(broker));
+        add(Api.DELETE_RECORDS, 0, 2, DeleteRecordsRequestData::new, new DeleteRecordsHandler(broker));
 
         // Groups.
 

@@ -242,7 +242,7 @@ public final class LogAppender {
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
             appendTimeMs = isStamped ? state.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
-final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
+            final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
                 throw state.fail("write to mapped memory failed verification", null);
             }

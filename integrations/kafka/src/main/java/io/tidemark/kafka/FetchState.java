@@ -1,0 +1,84 @@
+package io.tidemark.kafka;
+
+import io.tidemark.kafka.PartitionRequests.Position;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.pipeline.LaneLimits;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a connection keeps from one Fetch to the next.
+ *
+ * <p>A watch is a native read without records, parked at a partition's high watermark. It cannot be cancelled, so it
+ * outlives its Fetch, and a partition has at most one. While it is parked, later Fetches need not read that partition.
+ */
+final class FetchState implements ClientSession.State {
+    /** A lane stops reading from a connection that has too many parked requests. */
+    private static final int WATCHES_MAX = LaneLimits.PENDING_PER_CONNECTION_MAX - 1024;
+
+    private static final int WATCH_MS = 10_000;
+
+    /** A partition's state at the time of a read. */
+    record Offsets(int leaderEpoch, long logStart, long highWatermark) {}
+
+    private final PartitionRequests requests;
+    private final Map<PartitionId, Offsets> watches = new HashMap<>();
+    private @Nullable PendingFetch current;
+    private @Nullable PartitionId firstSkipped;
+
+    FetchState(PartitionRequests requests) {
+        this.requests = requests;
+    }
+
+    PartitionRequests requests() {
+        return requests;
+    }
+
+    /** Returns the first partition whose records did not fit into the previous reply. */
+    @Nullable
+    PartitionId firstSkipped() {
+        return firstSkipped;
+    }
+
+    void onStarted(PendingFetch fetch) {
+        current = fetch;
+    }
+
+    void onFinished(@Nullable PartitionId skipped) {
+        current = null;
+        firstSkipped = skipped;
+    }
+
+    /** Returns null unless the partition has a watch. */
+    @Nullable
+    Offsets watched(PartitionId id) {
+        return watches.get(id);
+    }
+
+    /** Returns false if there are too many watches. An existing watch for an older state is about to end. */
+    boolean watch(PartitionId id, Offsets offsets) {
+        if (watches.size() >= WATCHES_MAX) {
+            return watches.containsKey(id);
+        }
+        if (watches.putIfAbsent(id, offsets) == null) {
+            Position end = new Position(offsets.highWatermark(), offsets.leaderEpoch(), PartitionRequests.UNSET);
+            requests.consume(id, end, Schema.NO_RECORDS, WATCH_MS, (reply, frame) -> {
+                watches.remove(id);
+                if (current != null) {
+                    current.onWatchEnded(id, reply.code() != ErrorCode.NONE.code());
+                }
+            });
+        }
+        return true;
+    }
+
+    @Override
+    public void close() {
+        if (current != null) {
+            current.releaseReads();
+        }
+    }
+}

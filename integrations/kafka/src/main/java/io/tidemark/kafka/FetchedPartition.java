@@ -1,0 +1,142 @@
+package io.tidemark.kafka;
+
+import io.tidemark.kafka.FetchState.Offsets;
+import io.tidemark.kafka.PartitionRequests.Position;
+import io.tidemark.log.LogSlice;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.sbe.ConsumeReplyDecoder;
+import java.util.Objects;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** One partition of a Fetch: its part of the reply, and its latest read, which may not fit into the reply. */
+final class FetchedPartition {
+    private static final int STORAGE_ERROR_SINCE = 6;
+    private static final int LEADER_EPOCH_SINCE = 9;
+
+    private final PartitionId id;
+    private final int maxBytes;
+    private final PartitionData result;
+    private final short version;
+    private final SliceRecords records;
+    private final LogSlice read = new LogSlice();
+    private Position position;
+    private @Nullable Offsets offsets;
+    private boolean isReading;
+
+    FetchedPartition(PartitionId id, FetchPartition request, PartitionData result, KafkaCall call) {
+        this.id = id;
+        this.maxBytes = Math.max(0, request.partitionMaxBytes());
+        this.version = call.version();
+        this.records = call.newRecords();
+        this.result = result.setRecords(records);
+        this.position = new Position(request.fetchOffset(), request.currentLeaderEpoch(), request.lastFetchedEpoch());
+    }
+
+    PartitionId id() {
+        return id;
+    }
+
+    int remainingBytes() {
+        return Math.max(0, maxBytes - records.sizeInBytes());
+    }
+
+    boolean isReading() {
+        return isReading;
+    }
+
+    /** Returns null if the latest read failed. */
+    @Nullable
+    Offsets offsets() {
+        return offsets;
+    }
+
+    /** Returns the size of the latest read, until it is kept or released. */
+    int readBytes() {
+        return read.length();
+    }
+
+    boolean hasMoreRecords() {
+        return offsets != null && position.offset() < offsets.highWatermark();
+    }
+
+    /** Takes the reply from a watch, and returns false unless a read would give the same. */
+    boolean answerFrom(@Nullable Offsets watched) {
+        if (watched == null
+                || position.offset() != watched.highWatermark()
+                || !matches(position.leaderEpoch(), watched)
+                || !matches(position.lastFetchedEpoch(), watched)) {
+            return false;
+        }
+        setOffsets(watched);
+        return true;
+    }
+
+    private static boolean matches(int epoch, Offsets watched) {
+        return epoch == PartitionRequests.UNSET || epoch == watched.leaderEpoch();
+    }
+
+    /** Reads without waiting. */
+    void read(PartitionRequests requests, int limit, Runnable onRead) {
+        isReading = true;
+        requests.consume(id, position, limit, 0, (reply, frame) -> {
+            isReading = false;
+            onReply(reply, frame.lease());
+            onRead.run();
+        });
+    }
+
+    private void onReply(ConsumeReplyDecoder reply, @Nullable LogSlice lease) {
+        ErrorCode code = ErrorCode.of(reply.code());
+        setOffsets(new Offsets(reply.leaderEpoch(), reply.logStartOffset(), reply.highWatermark()));
+        if (code == ErrorCode.NONE && reply.highWatermark() >= 0) {
+            if (lease != null) {
+                lease.transferTo(read);
+            }
+            return;
+        }
+        offsets = null;
+        records.clear();
+        if (code == ErrorCode.RECORDS_LOST && reply.lostAfterEpoch() >= 0) {
+            result.divergingEpoch().setEpoch(reply.lostAfterEpoch()).setEndOffset(reply.lostFrom());
+        } else {
+            result.setErrorCode(error(code).code());
+        }
+    }
+
+    /** The Java consumer throws on errors that it does not expect, even retriable ones such as REQUEST_TIMED_OUT. */
+    private Errors error(ErrorCode code) {
+        return switch (code) {
+            // NONE comes from a new leader that does not know the high watermark yet.
+            case NONE, BACK_PRESSURE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            // The epoch may be one that keepRead added, and older clients do not know the error.
+            case STALE_EPOCH, UNKNOWN_EPOCH ->
+                version < LEADER_EPOCH_SINCE ? Errors.NOT_LEADER_OR_FOLLOWER : PartitionRequests.error(code);
+            case STORAGE_ERROR ->
+                version < STORAGE_ERROR_SINCE ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.KAFKA_STORAGE_ERROR;
+            default -> PartitionRequests.error(code);
+        };
+    }
+
+    /** Without transactions, the last stable offset is the high watermark. */
+    private void setOffsets(Offsets latest) {
+        offsets = latest;
+        result.setHighWatermark(latest.highWatermark())
+                .setLastStableOffset(latest.highWatermark())
+                .setLogStartOffset(latest.logStart());
+    }
+
+    /** Adds the latest read to the reply. Further reads continue it, in the same leader epoch. */
+    void keepRead() {
+        position =
+                new Position(read.nextOffset(), Objects.requireNonNull(offsets).leaderEpoch(), PartitionRequests.UNSET);
+        records.add(read);
+    }
+
+    void releaseRead() {
+        read.close();
+    }
+}

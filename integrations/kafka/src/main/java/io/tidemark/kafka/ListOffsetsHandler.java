@@ -1,0 +1,85 @@
+package io.tidemark.kafka;
+
+import static io.tidemark.kafka.PartitionRequests.UNSET;
+
+import io.tidemark.partition.PartitionId;
+import io.tidemark.security.Right;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.sbe.OffsetsReplyDecoder;
+import java.util.HashSet;
+import java.util.Set;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Finds the log start, the high watermark, or the first committed record at or after a time. */
+final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
+    private static final long LATEST = -1;
+    private static final long EARLIEST = -2;
+    private static final int LEADER_EPOCH_SINCE = 4;
+    private static final int OFFSET_NOT_AVAILABLE_SINCE = 5;
+
+    private final BrokerView broker;
+
+    ListOffsetsHandler(BrokerView broker) {
+        this.broker = broker;
+    }
+
+    @Override
+    public void handle(ListOffsetsRequestData request, KafkaCall call) {
+        ListOffsetsResponseData response = new ListOffsetsResponseData();
+        GatheredReply gathered = new GatheredReply(call, response);
+        PartitionRequests requests = new PartitionRequests(broker, call.session());
+        Set<PartitionId> seen = new HashSet<>();
+        for (ListOffsetsTopic wanted : request.topics()) {
+            RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.DESCRIBE, wanted.name());
+            ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(wanted.name());
+            response.topics().add(results);
+            for (ListOffsetsPartition partition : wanted.partitions()) {
+                var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
+                results.partitions().add(result);
+                PartitionId id = topic.partition(partition.partitionIndex());
+                long timestamp = partition.timestamp();
+                if (id == null) {
+                    result.setErrorCode(topic.error().code());
+                } else if (timestamp < EARLIEST) {
+                    result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+                } else if (!seen.add(id)) {
+                    result.setErrorCode(Errors.INVALID_REQUEST.code());
+                } else {
+                    gathered.add();
+                    requests.offsets(id, partition.currentLeaderEpoch(), Math.max(UNSET, timestamp), UNSET, reply -> {
+                        fill(result, timestamp, reply, call.version());
+                        gathered.done();
+                    });
+                }
+            }
+        }
+        gathered.done();
+    }
+
+    private static void fill(
+            ListOffsetsPartitionResponse result, long timestamp, OffsetsReplyDecoder reply, short version) {
+        ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.OFFSET_NOT_AVAILABLE && version < OFFSET_NOT_AVAILABLE_SINCE) {
+            result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        } else if (code != ErrorCode.NONE) {
+            result.setErrorCode(PartitionRequests.error(code).code());
+        } else if (timestamp == EARLIEST) {
+            result.setOffset(reply.logStartOffset());
+        } else if (timestamp == LATEST) {
+            result.setOffset(reply.endOffset()).setLeaderEpoch(reply.leaderEpoch());
+        } else {
+            result.setOffset(reply.foundOffset())
+                    .setTimestamp(reply.foundTimestamp())
+                    .setLeaderEpoch(reply.foundEpoch());
+        }
+        if (version < LEADER_EPOCH_SINCE) {
+            result.setLeaderEpoch(UNSET);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.tidemark.kafka;
+
+import io.tidemark.partition.PartitionId;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.sbe.ConsumeReplyDecoder;
+import io.tidemark.wire.sbe.OffsetsReplyDecoder;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Sends a client's native read requests to the lane that serves a partition. */
+final class PartitionRequests {
+    /** For an epoch or a timestamp that a request does not set. */
+    static final int UNSET = -1;
+
+    /** Where a read starts, and the epochs that the leader checks first. */
+    record Position(long offset, int leaderEpoch, int lastFetchedEpoch) {}
+
+    private final BrokerView broker;
+    private final ClientSession session;
+
+    PartitionRequests(BrokerView broker, ClientSession session) {
+        this.broker = broker;
+        this.session = session;
+    }
+
+    /** Maps an error for a partition that exists. If the lane does not know it, its replicas are elsewhere. */
+    static Errors error(ErrorCode code) {
+        return code == ErrorCode.UNKNOWN_TOPIC ? Errors.NOT_LEADER_OR_FOLLOWER : KafkaErrors.ofPartition(code);
+    }
+
+    void offsets(
+            PartitionId id, int leaderEpoch, long findTimestamp, int findEpoch, Consumer<OffsetsReplyDecoder> onReply) {
+        broker.writer()
+                .offsetsRequest()
+                .topicIdHigh(id.topicId().getMostSignificantBits())
+                .topicIdLow(id.topicId().getLeastSignificantBits())
+                .partition(id.partition())
+                .leaderEpoch(leaderEpoch)
+                .findTimestamp(findTimestamp)
+                .findEpoch(findEpoch);
+        send(
+                id,
+                frame -> onReply.accept(
+                        broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength())));
+    }
+
+    void consume(
+            PartitionId id,
+            Position from,
+            int maxBytes,
+            int maxWaitMs,
+            BiConsumer<ConsumeReplyDecoder, Frame> onReply) {
+        broker.writer()
+                .consumeRequest()
+                .topicIdHigh(id.topicId().getMostSignificantBits())
+                .topicIdLow(id.topicId().getLeastSignificantBits())
+                .partition(id.partition())
+                .leaderEpoch(from.leaderEpoch())
+                .fetchOffset(from.offset())
+                .lastFetchedEpoch(from.lastFetchedEpoch())
+                .maxBytes(maxBytes)
+                .maxWaitMs(maxWaitMs);
+        send(
+                id,
+                frame -> onReply.accept(
+                        broker.reader().consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength()),
+                        frame));
+    }
+
+    private void send(PartitionId id, Consumer<Frame> onReply) {
+        session.send(broker.laneOf(id.topicId(), id.partition()), broker.writer(), onReply);
+    }
+}

@@ -1,0 +1,182 @@
+package io.tidemark.kafka;
+
+import static io.tidemark.kafka.PartitionRequests.UNSET;
+
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.security.Right;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.sbe.ProduceReplyDecoder;
+import java.util.Objects;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes each batch to its partition's lane before the next request is read, which keeps pipelined requests in order.
+ * The lane validates the records and checks the sequence numbers.
+ */
+final class ProduceHandler implements ApiHandler<ProduceRequestData> {
+    private static final int MAGIC_INDEX = 16;
+    private static final int MAGIC = 2;
+    private static final int STORAGE_ERROR_SINCE = 4;
+
+    private record Rejection(Errors error, @Nullable String message) {}
+
+    private static final Rejection TRANSACTIONAL = new Rejection(
+            Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+            "Tidemark does not support transactions; remove transactional.id");
+
+    private final BrokerView broker;
+    private final UnsafeBuffer bytes = new UnsafeBuffer();
+    private final RecordBatch batch = new RecordBatch();
+
+    ProduceHandler(BrokerView broker) {
+        this.broker = broker;
+    }
+
+    @Override
+    public void handle(ProduceRequestData request, KafkaCall call) {
+        ProduceResponseData response = new ProduceResponseData();
+        GatheredReply gathered = new GatheredReply(call, response);
+        boolean hasRejection = false;
+        for (TopicProduceData data : request.topicData()) {
+            RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.WRITE, data.name());
+            TopicProduceResponse results = new TopicProduceResponse().setName(data.name());
+            response.responses().add(results);
+            for (PartitionProduceData partition : data.partitionData()) {
+                PartitionProduceResponse result = new PartitionProduceResponse()
+                        .setIndex(partition.index())
+                        .setBaseOffset(-1);
+                results.partitionResponses().add(result);
+                bytes.wrap((partition.records() instanceof MemoryRecords records ? records : MemoryRecords.EMPTY)
+                        .buffer()
+                        .slice());
+                PartitionId id = topic.partition(partition.index());
+                Rejection rejection = id == null ? new Rejection(topic.error(), topic.denial()) : check(request, topic);
+                if (rejection != null) {
+                    hasRejection = true;
+                    result.setErrorCode(rejection.error().code()).setErrorMessage(rejection.message());
+                } else {
+                    new Append(Objects.requireNonNull(id), call, result, gathered).send(request);
+                }
+            }
+        }
+        // Drops the reference to the network buffer.
+        bytes.wrap(0, 0);
+        if (request.acks() != 0) {
+            gathered.done();
+        } else if (hasRejection) {
+            // As in Kafka, this is the only way to tell the producer.
+            call.session().disconnect();
+        } else {
+            call.noReply();
+        }
+    }
+
+    private @Nullable Rejection check(ProduceRequestData request, RequestedTopic topic) {
+        if (request.acks() < -1 || request.acks() > 1) {
+            return new Rejection(Errors.INVALID_REQUIRED_ACKS, "acks must be -1, 0 or 1: acks=" + request.acks());
+        }
+        if (topic.isInternal()) {
+            return new Rejection(
+                    Errors.INVALID_TOPIC_EXCEPTION, "clients cannot write to the internal topic of consumer groups");
+        }
+        int length = bytes.capacity();
+        if (length > MAGIC_INDEX && bytes.getByte(MAGIC_INDEX) != MAGIC) {
+            return new Rejection(
+                    Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+                    "only message format 2 is supported: magic=" + bytes.getByte(MAGIC_INDEX)
+                            + "; use a client for Kafka 0.11 or later");
+        }
+        if (length > broker.config().batchBytesMax()) {
+            return new Rejection(
+                    Errors.MESSAGE_TOO_LARGE,
+                    "the batch is too large: bytes=" + length + ", batch.bytes.max="
+                            + broker.config().batchBytesMax() + "; send smaller batches, or raise the brokers' limit");
+        }
+        try {
+            return batch.wrap(bytes, 0, length).isTransactional() ? TRANSACTIONAL : null;
+        } catch (InvalidBatchException e) {
+            return new Rejection(Errors.INVALID_RECORD, e.getMessage());
+        }
+    }
+
+    private static Errors error(ErrorCode code, short version) {
+        return switch (code) {
+            case INVALID_REQUEST -> Errors.INVALID_RECORD;
+            // Clients take DUPLICATE_SEQUENCE_NUMBER as success, but the original batch may be uncommitted.
+            case DUPLICATE_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case STORAGE_ERROR ->
+                version < STORAGE_ERROR_SINCE ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.KAFKA_STORAGE_ERROR;
+            default -> PartitionRequests.error(code);
+        };
+    }
+
+    /** One batch in flight. */
+    private final class Append {
+        private final PartitionId id;
+        private final KafkaCall call;
+        private final PartitionProduceResponse result;
+        private final GatheredReply gathered;
+
+        Append(PartitionId id, KafkaCall call, PartitionProduceResponse result, GatheredReply gathered) {
+            this.id = id;
+            this.call = call;
+            this.result = result;
+            this.gathered = gathered;
+        }
+
+        void send(ProduceRequestData request) {
+            gathered.add();
+            broker.writer()
+                    .produceRequest()
+                    .topicIdHigh(id.topicId().getMostSignificantBits())
+                    .topicIdLow(id.topicId().getLeastSignificantBits())
+                    .partition(id.partition())
+                    .leaderEpoch(UNSET)
+                    .acks((byte) request.acks())
+                    .timeoutMs(request.timeoutMs());
+            int lane = broker.laneOf(id.topicId(), id.partition());
+            call.session()
+                    .send(
+                            lane,
+                            broker.writer(),
+                            bytes,
+                            0,
+                            bytes.capacity(),
+                            request.acks() == 0 ? null : this::onReply);
+        }
+
+        private void onReply(Frame frame) {
+            ProduceReplyDecoder reply =
+                    broker.reader().produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+            ErrorCode code = ErrorCode.of(reply.code());
+            result.setBaseOffset(reply.baseOffset());
+            if (code != ErrorCode.NONE) {
+                result.setErrorCode(error(code, call.version()).code()).setErrorMessage(reply.message());
+            } else if (frame.payloadLength() == Long.BYTES) {
+                result.setLogAppendTimeMs(frame.buffer().getLong(frame.payloadIndex(), FrameDescriptor.BYTE_ORDER));
+            }
+            if (code == ErrorCode.UNKNOWN_PRODUCER) {
+                // The Java producer repeats the batch until a reply has the log start, and then starts a new epoch.
+                new PartitionRequests(broker, call.session()).offsets(id, UNSET, UNSET, UNSET, offsets -> {
+                    result.setLogStartOffset(offsets.logStartOffset());
+                    gathered.done();
+                });
+            } else {
+                gathered.done();
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.tidemark.kafka;
+
+import io.tidemark.controller.TopicState;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** A topic that a request names, after authorization. A denial does not reveal whether it exists. */
+record RequestedTopic(@Nullable TopicState state, @Nullable String denial) {
+    static RequestedTopic resolve(BrokerView broker, KafkaCall call, Right right, String name) {
+        String denial = call.session().check(right, ResourceType.TOPIC, name);
+        return new RequestedTopic(denial == null ? broker.image().topic(name).orElse(null) : null, denial);
+    }
+
+    /** Returns null if the partition is denied or unknown; {@link #error} tells which. */
+    @Nullable
+    PartitionId partition(int index) {
+        return state == null || index < 0 || index >= state.partitions()
+                ? null
+                : new PartitionId(state.topicId(), index);
+    }
+
+    Errors error() {
+        return denial == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.TOPIC_AUTHORIZATION_FAILED;
+    }
+
+    boolean isInternal() {
+        return state != null && state.isInternal();
+    }
+}
