@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts wire commands to controller requests, and their results to wire replies. */
-final class AdminCommands {
+public final class AdminCommands {
     private AdminCommands() {}
 
     /**
@@ -37,7 +37,7 @@ final class AdminCommands {
      *
      * @throws IllegalArgumentException if the operation or a setting is unknown or invalid
      */
-    static ControllerRequest toRequest(AdminCommand command, TopicDefaults defaults) {
+    public static ControllerRequest toRequest(AdminCommand command, TopicDefaults defaults) {
         AdminOperation operation = AdminOperation.of(command.operation())
                 .orElseThrow(() -> new IllegalArgumentException("unknown operation: operation=" + command.operation()
                         + "; the client is newer than the broker, update the brokers"));

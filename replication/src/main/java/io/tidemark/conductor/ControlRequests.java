@@ -131,7 +131,8 @@ final class ControlRequests {
 
     private void admin(long connectionId, AdminRequestDecoder request) {
         final long correlationId = request.correlationId();
-        AdminCommand command = AdminCommand.decode(request);
+        // The lane has checked the rights of a forwarded principal.
+        AdminCommand command = AdminCommand.decode(request).withPrincipal(null);
         if (command.operation() == AdminOperation.REPLICATION_THROTTLE.code()) {
             host.throttle(command, result -> reply(connectionId, correlationId, result));
             return;

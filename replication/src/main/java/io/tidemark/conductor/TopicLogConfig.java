@@ -8,14 +8,14 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Applies a topic's overrides to the broker's log settings. */
-final class TopicLogConfig {
+public final class TopicLogConfig {
     /** The active segment is never compacted, so its size bounds the time that a coordinator needs to load. */
     private static final int GROUPS_SEGMENT_BYTES_MAX = 16 << 20;
 
     private TopicLogConfig() {}
 
     /** Returns the topic's overrides, with a lower default segment size for the groups topic. */
-    static TopicConfig overrides(LogConfig defaults, TopicState topic) {
+    public static TopicConfig overrides(LogConfig defaults, TopicState topic) {
         TopicConfig config = topic.config();
         if (!topic.isInternal() || config.number(TopicConfig.SEGMENT_BYTES).isPresent()) {
             return config;

@@ -13,14 +13,14 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /** The settings and replicas of the internal topic of consumer groups, and the changes that clients may make to it. */
-final class GroupsTopicPolicy {
+public final class GroupsTopicPolicy {
     static final int REPLICAS = 3;
 
     /** The retention values protect the log after a downgrade. */
     static final TopicConfig CONFIG = TopicConfig.DEFAULT.with(Map.of(
             TopicConfig.CLEANUP_POLICY, "compact", TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
 
-    private static final List<String> ALTERABLE = List.of(
+    public static final List<String> ALTERABLE = List.of(
             AlterTopic.DURABILITY,
             AlterTopic.MIN_ISR,
             TopicConfig.SEGMENT_BYTES,

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Validates and applies an {@link AlterTopic} request. */
-final class TopicAlteration {
+public final class TopicAlteration {
     private static final List<String> KNOWN = Stream.concat(
                     Stream.of(AlterTopic.DURABILITY, AlterTopic.MIN_ISR), TopicConfig.NAMES.stream())
             .toList();
@@ -20,7 +20,7 @@ final class TopicAlteration {
      *
      * @throws IllegalArgumentException with a message for the user, if a change is invalid
      */
-    static TopicState altered(TopicState before, Map<String, String> changes) {
+    public static TopicState altered(TopicState before, Map<String, String> changes) {
         for (String name : new TreeSet<>(changes.keySet())) {
             if (!KNOWN.contains(name)) {
                 String hint = KafkaTopicSettings.suggestion(name, KNOWN);

@@ -164,7 +164,7 @@ public final class TopicCreation {
                 + ", runningBrokers=" + ids + "; " + advice;
     }
 
-    private static Optional<String> nameRejection(String name) {
+    public static Optional<String> nameRejection(String name) {
         if (name.isEmpty()) {
             return Optional.of("invalid topic name: topic='' is empty; choose 1 to " + NAME_LENGTH_MAX
                     + " letters, digits, '.', '_' or '-'");

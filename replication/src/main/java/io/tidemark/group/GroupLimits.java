@@ -1,5 +1,8 @@
 package io.tidemark.group;
 
+import static io.tidemark.wire.GroupOffset.METADATA_LENGTH_MAX;
+import static io.tidemark.wire.GroupRequest.NAME_LENGTH_MAX;
+
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
@@ -15,8 +18,7 @@ final class GroupLimits {
     static final int GROUP_BYTES_MAX = 12 << 20;
 
     private static final int OBJECT_BYTES = 200;
-    private static final int NAME_LENGTH_MAX = 255;
-    private static final int METADATA_LENGTH_MAX = 4096;
+
     private static final int PROTOCOLS_MAX = 16;
     private static final int SESSION_MIN_MS = 100;
     private static final int SESSION_MAX_MS = 1_800_000;

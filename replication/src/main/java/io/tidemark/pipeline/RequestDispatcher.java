@@ -9,6 +9,8 @@ import io.tidemark.security.Principal;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.GroupsTopic;
@@ -107,9 +109,9 @@ final class RequestDispatcher {
             case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
             case MetadataRequestDecoder.TEMPLATE_ID -> onMetadata(source, frame);
             case GroupRequestDecoder.TEMPLATE_ID -> onGroup(source, frame);
-            case AdminRequestDecoder.TEMPLATE_ID,
-                    InitProducerIdRequestDecoder.TEMPLATE_ID,
-                    DescribeBrokerRequestDecoder.TEMPLATE_ID -> forward(source, frame, template);
+            case AdminRequestDecoder.TEMPLATE_ID -> onAdmin(source, frame);
+            case InitProducerIdRequestDecoder.TEMPLATE_ID, DescribeBrokerRequestDecoder.TEMPLATE_ID ->
+                forward(source, frame, template);
             case UpdateStatesRequestDecoder.TEMPLATE_ID -> {
                 if (role != Role.CONTROLLER) {
                     throw new WireFormatException("only a controller may send states: role=" + role);
@@ -328,6 +330,22 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
+    }
+
+    /** A forwarded command needs the rights of its client. A restricted sender has only its own, checked earlier. */
+    private void onAdmin(InboundConnection source, Frame frame) {
+        String client = AdminCommand.decode(
+                        reader.adminRequest(frame.buffer(), frame.headerIndex(), frame.headerLength()))
+                .settings()
+                .getOrDefault(AdminSettings.PRINCIPAL, "");
+        Caller caller = client.isEmpty() || source.caller() != null
+                ? null
+                : context.security()
+                        .access()
+                        .caller(new Principal(client), source.connection().remoteAddress());
+        if (caller == null || new RequestAuthorization(source, caller, partitions, reader, writer).admit(frame)) {
+            forward(source, frame, AdminRequestDecoder.TEMPLATE_ID);
+        }
     }
 
     private void onGroup(InboundConnection source, Frame frame) {

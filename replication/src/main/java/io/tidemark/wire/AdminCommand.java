@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable content of an AdminRequest. PROTOCOL.md lists the fields that each operation uses.
@@ -32,6 +33,13 @@ public record AdminCommand(
     public AdminCommand {
         settings = Collections.unmodifiableMap(new TreeMap<>(settings));
         targets = List.copyOf(targets);
+    }
+
+    /** Returns a copy to forward for a client, or for null a copy without a principal. */
+    public AdminCommand withPrincipal(@Nullable String principal) {
+        Map<String, String> changed = new TreeMap<>(settings);
+        changed.compute(AdminSettings.PRINCIPAL, (key, previous) -> principal);
+        return new AdminCommand(operation, timeoutMs, topic, changed, targets);
     }
 
     public void encode(MessageWriter writer, long correlationId) {

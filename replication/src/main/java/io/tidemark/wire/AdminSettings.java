@@ -17,5 +17,8 @@ public final class AdminSettings {
     /** The new replication throttle in bytes per second, or empty to clear it. */
     public static final String THROTTLE_BYTES = "replication.throttle.bytes";
 
+    /** The client for which a broker forwards the command, and whose rights apply. */
+    public static final String PRINCIPAL = "forwarded.principal";
+
     private AdminSettings() {}
 }

@@ -10,6 +10,8 @@ import java.util.UUID;
  * @param leaderEpoch the epoch of the last batch read, or -1
  */
 public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
+    public static final int METADATA_LENGTH_MAX = 4096;
+
     /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */
     public static GroupOffset hidden(UUID topicId) {
         return new GroupOffset("", topicId, -1, -1, -1, "");

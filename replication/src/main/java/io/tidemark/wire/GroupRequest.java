@@ -4,6 +4,9 @@ import java.util.List;
 
 /** A request to a group coordinator, with the semantics of Kafka's classic protocol. An absent string is empty. */
 public sealed interface GroupRequest {
+    /** The longest group id, instance id, client id or protocol name. */
+    int NAME_LENGTH_MAX = 255;
+
     String group();
 
     /** Returns the partition of the groups topic whose leader handles the request. */

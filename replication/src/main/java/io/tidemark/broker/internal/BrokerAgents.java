@@ -250,7 +250,7 @@ public final class BrokerAgents {
                 config.leaderElectionWaitTime().toNanos());
     }
 
-    private static TopicDefaults topicDefaults(BrokerConfig config) {
+    public static TopicDefaults topicDefaults(BrokerConfig config) {
         boolean isFlushing = !config.flushInterval().equals(LogConfig.FOREVER);
         return new TopicDefaults(
                 config.defaultPartitions(),
