@@ -3,19 +3,39 @@ package io.tidemark.kafka;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -61,9 +81,42 @@ final class ApiRegistry {
         add(Api.INIT_PRODUCER_ID, 0, 4, InitProducerIdRequestData::new, new InitProducerIdHandler(broker));
         add(Api.DELETE_RECORDS, 0, 2, DeleteRecordsRequestData::new, new DeleteRecordsHandler(broker));
 
-        // Groups.
+        addGroups(broker);
 
-        // Administration.
+        addAdministration(broker);
+    }
+
+    private void addGroups(BrokerView broker) {
+        GroupRouter router = new GroupRouter(broker);
+        MembershipHandler members = new MembershipHandler(router);
+        OffsetChangeHandler offsets = new OffsetChangeHandler(broker, router);
+        GroupAdminHandler groups = new GroupAdminHandler(router);
+        add(Api.FIND_COORDINATOR, 0, 3, FindCoordinatorRequestData::new, router::find);
+        add(Api.JOIN_GROUP, 0, 7, JoinGroupRequestData::new, members::join);
+        add(Api.SYNC_GROUP, 0, 5, SyncGroupRequestData::new, members::sync);
+        add(Api.HEARTBEAT, 0, 4, HeartbeatRequestData::new, members::heartbeat);
+        add(Api.LEAVE_GROUP, 0, 4, LeaveGroupRequestData::new, members::leave);
+        add(Api.OFFSET_COMMIT, 2, 8, OffsetCommitRequestData::new, offsets::commit);
+        add(Api.OFFSET_DELETE, 0, 0, OffsetDeleteRequestData::new, offsets::delete);
+        add(Api.OFFSET_FETCH, 1, 7, OffsetFetchRequestData::new, new OffsetFetchHandler(broker, router));
+        add(Api.LIST_GROUPS, 0, 5, ListGroupsRequestData::new, groups::list);
+        add(Api.DESCRIBE_GROUPS, 0, 5, DescribeGroupsRequestData::new, groups::describe);
+        add(Api.DELETE_GROUPS, 0, 2, DeleteGroupsRequestData::new, groups::delete);
+    }
+
+    private void addAdministration(BrokerView broker) {
+        ConfigCatalog configs = new ConfigCatalog(broker.config());
+        AlterConfigsHandler alter = new AlterConfigsHandler(broker, configs);
+        ReassignmentHandler moves = new ReassignmentHandler(broker);
+        add(Api.CREATE_TOPICS, 2, 7, CreateTopicsRequestData::new, new CreateTopicsHandler(broker, configs));
+        add(Api.DELETE_TOPICS, 1, 6, DeleteTopicsRequestData::new, new DeleteTopicsHandler(broker));
+        add(Api.CREATE_PARTITIONS, 0, 3, CreatePartitionsRequestData::new, new CreatePartitionsHandler(broker));
+        add(Api.DESCRIBE_CONFIGS, 1, 4, DescribeConfigsRequestData::new, new DescribeConfigsHandler(broker, configs));
+        add(Api.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData::new, alter::replace);
+        add(Api.INCREMENTAL_ALTER_CONFIGS, 0, 1, IncrementalAlterConfigsRequestData::new, alter::edit);
+        add(Api.ELECT_LEADERS, 0, 2, ElectLeadersRequestData::new, new ElectLeadersHandler(broker));
+        add(Api.ALTER_PARTITION_REASSIGNMENTS, 0, 0, AlterPartitionReassignmentsRequestData::new, moves::alter);
+        add(Api.LIST_PARTITION_REASSIGNMENTS, 0, 0, ListPartitionReassignmentsRequestData::new, moves::list);
     }
 
     private <R extends ApiMessage> void add(Api api, int min, int max, Supplier<R> requests, ApiHandler<R> handler) {

@@ -117,7 +117,7 @@ final class ClientSession {
                         () -> connection.run(onLost));
     }
 
-    /** Has a lane authorize the command, and forwards it if another broker is the controller. */
+    /** Has a lane authorize the command, and forwards it with the principal if another broker is the controller. */
     void admin(AdminCommand command, Consumer<AdminReply> onReply) {
         BrokerView broker = listener.broker();
         command.encode(broker.writer(), 0);
@@ -131,7 +131,7 @@ final class ClientSession {
                 onReply.accept(reply);
                 return;
             }
-            command.encode(broker.writer(), 0);
+            command.withPrincipal(principal.name()).encode(broker.writer(), 0);
             sendAsBroker(
                     controller,
                     0,

@@ -1,0 +1,176 @@
+package io.tidemark.kafka;
+
+import io.tidemark.conductor.AdminCommands;
+import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.CreateTopic;
+import io.tidemark.controller.TopicCreation;
+import io.tidemark.controller.TopicState;
+import io.tidemark.kafka.AdminOutcome.Rejection;
+import io.tidemark.security.Right;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminOperation;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Serves CreateTopics. */
+final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
+    /** Bounds the reply, which lists the settings of every topic. */
+    private static final int TOPICS_MAX = 10_000;
+
+    private final BrokerView broker;
+    private final ConfigCatalog configs;
+
+    CreateTopicsHandler(BrokerView broker, ConfigCatalog configs) {
+        this.broker = broker;
+        this.configs = configs;
+    }
+
+    @Override
+    public void handle(CreateTopicsRequestData request, KafkaCall call) {
+        AdminExchange admin = new AdminExchange(broker, call, request.timeoutMs());
+        CreateTopicsResponseData response = new CreateTopicsResponseData();
+        Map<String, TopicState> created = new HashMap<>();
+        AdminExchange.forEach(
+                request.topics(),
+                CreatableTopic::name,
+                (topic, done) -> create(admin, topic, request.validateOnly(), created, done),
+                (topic, outcome) -> response.topics()
+                        .add(describe(created.get(topic.name()))
+                                .setName(topic.name())
+                                .setErrorCode(outcome.code())
+                                .setErrorMessage(outcome.message())),
+                () -> call.reply(response));
+    }
+
+    private void create(
+            AdminExchange admin,
+            CreatableTopic topic,
+            boolean validateOnly,
+            Map<String, TopicState> created,
+            Consumer<AdminOutcome> done) {
+        admin.requireOnTopic(Right.ADMIN, topic.name());
+        if (created.size() >= TOPICS_MAX) {
+            throw new Rejection(Errors.POLICY_VIOLATION, "too many topics in one request: max=" + TOPICS_MAX);
+        }
+        checkLayout(topic);
+        AdminCommand command =
+                admin.command(AdminOperation.CREATE_TOPIC, topic.name(), settings(topic), assignment(topic));
+        CreateTopic parsed = parse(command);
+        List<BrokerRegistration> running = admin.runningBrokers();
+        if (validateOnly) {
+            checkAgainstCluster(parsed, running);
+            created.put(topic.name(), TopicCreation.topic(parsed, AdminReply.NO_TOPIC, running.size()));
+            done.accept(AdminOutcome.OK);
+            return;
+        }
+        admin.changeTopic(command, () -> checkAgainstCluster(parsed, running), (outcome, reply) -> {
+            if (outcome.isOk()) {
+                created.put(
+                        topic.name(),
+                        broker.image()
+                                .topic(reply.topicId())
+                                .orElseGet(() -> TopicCreation.topic(parsed, reply.topicId(), running.size())));
+            }
+            done.accept(outcome);
+        });
+    }
+
+    /** The controller would take a count of 0 for the default. */
+    private static void checkLayout(CreatableTopic topic) {
+        TopicCreation.nameRejection(topic.name()).ifPresent(reason -> {
+            throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, reason);
+        });
+        int partitions = topic.numPartitions();
+        if (partitions != CreateTopic.DEFAULT && (partitions < 1 || partitions > TopicCreation.PARTITIONS_MAX)) {
+            throw new Rejection(
+                    Errors.INVALID_PARTITIONS,
+                    "invalid number of partitions: partitions=" + partitions + "; choose 1 to "
+                            + TopicCreation.PARTITIONS_MAX + ", or -1 for the default");
+        }
+        if (topic.replicationFactor() != CreateTopic.DEFAULT && topic.replicationFactor() < 1) {
+            throw new Rejection(
+                    Errors.INVALID_REPLICATION_FACTOR,
+                    "invalid replication factor: replicationFactor=" + topic.replicationFactor()
+                            + "; choose 1 or more, or -1 for the default");
+        }
+    }
+
+    private Map<String, String> settings(CreatableTopic topic) {
+        TopicChanges changes = new TopicChanges(configs);
+        topic.configs().forEach(config -> changes.set(config.name(), config.value()));
+        Map<String, String> settings = changes.toNative();
+        settings.put(AdminSettings.PARTITIONS, Integer.toString(topic.numPartitions()));
+        settings.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(topic.replicationFactor()));
+        return settings;
+    }
+
+    private static List<AdminCommand.Target> assignment(CreatableTopic topic) {
+        List<AdminCommand.Target> targets = topic.assignments().stream()
+                .map(each -> new AdminCommand.Target("", each.partitionIndex(), each.brokerIds()))
+                .sorted(Comparator.comparingInt(AdminCommand.Target::partition))
+                .toList();
+        for (int i = 0; i < targets.size(); i++) {
+            if (targets.get(i).partition() != i) {
+                throw new Rejection(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "partitions must be consecutive from 0: partition="
+                                + targets.get(i).partition() + ", expected=" + i);
+            }
+        }
+        return targets;
+    }
+
+    private CreateTopic parse(AdminCommand command) {
+        try {
+            return (CreateTopic) AdminCommands.toRequest(command, configs.defaults());
+        } catch (IllegalArgumentException invalid) {
+            throw new Rejection(Errors.INVALID_CONFIG, invalid.getMessage());
+        }
+    }
+
+    private void checkAgainstCluster(CreateTopic topic, List<BrokerRegistration> running) {
+        if (broker.image().topic(topic.name()).isPresent()) {
+            throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "topic exists: topic=" + topic.name());
+        }
+        TopicCreation.rejection(topic, running).ifPresent(reason -> {
+            throw new Rejection(
+                    topic.assignment().isEmpty()
+                            ? Errors.INVALID_REPLICATION_FACTOR
+                            : Errors.INVALID_REPLICA_ASSIGNMENT,
+                    reason);
+        });
+    }
+
+    private CreatableTopicResult describe(@Nullable TopicState topic) {
+        CreatableTopicResult result = new CreatableTopicResult();
+        if (topic != null) {
+            UUID id = topic.topicId();
+            result.setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+                    .setNumPartitions(topic.partitions())
+                    .setReplicationFactor((short) topic.replicationFactor());
+            for (ConfigCatalog.Entry entry : configs.ofTopic(topic, broker.image())) {
+                result.configs()
+                        .add(new CreatableTopicConfigs()
+                                .setName(entry.name())
+                                .setValue(entry.value())
+                                .setReadOnly(entry.isReadOnly())
+                                .setConfigSource(entry.source()));
+            }
+        }
+        return result;
+    }
+}

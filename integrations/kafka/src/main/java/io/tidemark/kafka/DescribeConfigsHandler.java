@@ -1,0 +1,95 @@
+package io.tidemark.kafka;
+
+import io.tidemark.kafka.AdminOutcome.Rejection;
+import io.tidemark.security.Right;
+import io.tidemark.text.LogText;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Serves DescribeConfigs for topics and for this broker. */
+final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsRequestData> {
+    private final BrokerView broker;
+    private final ConfigCatalog configs;
+
+    DescribeConfigsHandler(BrokerView broker, ConfigCatalog configs) {
+        this.broker = broker;
+        this.configs = configs;
+    }
+
+    @Override
+    public void handle(DescribeConfigsRequestData request, KafkaCall call) {
+        AdminExchange admin = new AdminExchange(broker, call, AdminExchange.DEFAULT_TIMEOUT_MS);
+        DescribeConfigsResponseData response = new DescribeConfigsResponseData();
+        // Duplicates would multiply the size of the reply.
+        Set<String> seen = new HashSet<>();
+        for (DescribeConfigsResource resource : request.resources()) {
+            if (seen.add(resource.resourceType() + ":" + resource.resourceName())) {
+                DescribeConfigsResult result = new DescribeConfigsResult()
+                        .setResourceType(resource.resourceType())
+                        .setResourceName(resource.resourceName());
+                List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
+                AdminOutcome outcome = AdminOutcome.ofChecks(() -> result.setConfigs(entries(admin, resource).stream()
+                        .filter(entry -> keys.isEmpty() || keys.contains(entry.name()))
+                        .map(entry -> describe(entry, request.includeSynonyms()))
+                        .toList()));
+                response.results().add(result.setErrorCode(outcome.code()).setErrorMessage(outcome.message()));
+            }
+        }
+        call.reply(response);
+    }
+
+    private Collection<ConfigCatalog.Entry> entries(AdminExchange admin, DescribeConfigsResource resource) {
+        String name = resource.resourceName();
+        if (resource.resourceType() == ConfigCatalog.TOPIC_RESOURCE) {
+            admin.requireOnTopic(Right.DESCRIBE, name);
+            return configs.ofTopic(admin.existingTopic(name), broker.image());
+        }
+        if (resource.resourceType() != ConfigCatalog.BROKER_RESOURCE) {
+            throw new Rejection(
+                    Errors.INVALID_REQUEST,
+                    "only topics and brokers have settings: resourceType=" + resource.resourceType());
+        }
+        admin.requireOnCluster(Right.DESCRIBE);
+        if (name.isEmpty()) {
+            // This asks for dynamic defaults of all brokers, and there are none.
+            return List.of();
+        }
+        if (!name.equals(Integer.toString(broker.config().brokerId()))) {
+            throw new Rejection(
+                    Errors.INVALID_REQUEST,
+                    "a broker describes only itself: brokerId="
+                            + broker.config().brokerId() + ", requested=" + LogText.escape(name));
+        }
+        return configs.ofBroker();
+    }
+
+    private DescribeConfigsResourceResult describe(ConfigCatalog.Entry entry, boolean withSynonyms) {
+        DescribeConfigsResourceResult result = new DescribeConfigsResourceResult()
+                .setName(entry.name())
+                .setValue(entry.value())
+                .setReadOnly(entry.isReadOnly())
+                .setConfigSource(entry.source())
+                .setConfigType(entry.type().code)
+                .setDocumentation(null);
+        if (withSynonyms) {
+            for (ConfigCatalog.Entry synonym : configs.synonyms(entry)) {
+                result.synonyms()
+                        .add(new DescribeConfigsSynonym()
+                                .setName(synonym.name())
+                                .setValue(synonym.value())
+                                .setSource(synonym.source()));
+            }
+        }
+        return result;
+    }
+}

@@ -1,0 +1,137 @@
+package io.tidemark.kafka;
+
+import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.TopicState;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupRequest;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Serves OffsetCommit and OffsetDelete. The coordinator rejects a request as a whole, so partitions that must fail
+ * individually are left out of it.
+ */
+final class OffsetChangeHandler {
+    private final BrokerView broker;
+    private final GroupRouter router;
+
+    OffsetChangeHandler(BrokerView broker, GroupRouter router) {
+        this.broker = broker;
+        this.router = router;
+    }
+
+    void commit(OffsetCommitRequestData request, KafkaCall call) {
+        Selection selection = new Selection(call.session());
+        OffsetCommitResponseData response = new OffsetCommitResponseData();
+        for (OffsetCommitRequestTopic topic : request.topics()) {
+            OffsetCommitResponseTopic result = new OffsetCommitResponseTopic().setName(topic.name());
+            response.topics().add(result);
+            for (OffsetCommitRequestPartition at : topic.partitions()) {
+                Errors error = selection.add(
+                        topic.name(),
+                        at.partitionIndex(),
+                        at.committedOffset(),
+                        at.committedLeaderEpoch(),
+                        Objects.requireNonNullElse(at.committedMetadata(), ""));
+                result.partitions()
+                        .add(new OffsetCommitResponsePartition()
+                                .setPartitionIndex(at.partitionIndex())
+                                .setErrorCode(error.code()));
+            }
+        }
+        GroupRequest.Membership member = GroupRouter.membership(
+                request.memberId(), request.groupInstanceId(), request.generationIdOrMemberEpoch());
+        router.send(call, new GroupRequest.Commit(request.groupId(), member, selection.offsets()), reply -> {
+            Errors error = KafkaErrors.ofGroup(reply.code());
+            response.topics().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .filter(at -> at.errorCode() == Errors.NONE.code() || error == Errors.GROUP_AUTHORIZATION_FAILED)
+                    .forEach(at -> at.setErrorCode(error.code()));
+            call.reply(response);
+        });
+    }
+
+    void delete(OffsetDeleteRequestData request, KafkaCall call) {
+        Selection selection = new Selection(call.session());
+        OffsetDeleteResponseData response = new OffsetDeleteResponseData();
+        for (OffsetDeleteRequestTopic topic : request.topics()) {
+            OffsetDeleteResponseTopic result = new OffsetDeleteResponseTopic().setName(topic.name());
+            topic.partitions().stream()
+                    .map(OffsetDeleteRequestPartition::partitionIndex)
+                    .distinct()
+                    .forEach(partition -> {
+                        Errors error = selection.add(topic.name(), partition, 0, -1, "");
+                        result.partitions()
+                                .add(new OffsetDeleteResponsePartition()
+                                        .setPartitionIndex(partition)
+                                        .setErrorCode(error.code()));
+                    });
+            response.topics().add(result);
+        }
+        router.send(
+                call,
+                new GroupRequest.DeleteOffsets(request.groupId(), selection.offsets()),
+                reply -> call.reply(
+                        reply.code() == ErrorCode.NONE
+                                ? response
+                                : new OffsetDeleteResponseData()
+                                        .setErrorCode(KafkaErrors.ofGroup(reply.code())
+                                                .code())));
+    }
+
+    /** The acceptable offsets of a request. */
+    private final class Selection {
+        private final ClientSession session;
+        private final ClusterImage image = broker.image();
+        private final Map<String, Boolean> mayRead = new HashMap<>();
+        private final Map<PartitionId, GroupOffset> accepted = new LinkedHashMap<>();
+
+        Selection(ClientSession session) {
+            this.session = session;
+        }
+
+        Errors add(String name, int partition, long offset, int leaderEpoch, String metadata) {
+            if (!mayRead.computeIfAbsent(name, key -> session.check(Right.READ, ResourceType.TOPIC, key) == null)) {
+                return Errors.TOPIC_AUTHORIZATION_FAILED;
+            }
+            TopicState topic = image.topic(name).orElse(null);
+            if (topic == null || partition < 0 || partition >= topic.partitions()) {
+                return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            }
+            if (metadata.length() > GroupOffset.METADATA_LENGTH_MAX) {
+                return Errors.OFFSET_METADATA_TOO_LARGE;
+            }
+            if (offset < 0) {
+                return Errors.OFFSET_OUT_OF_RANGE;
+            }
+            accepted.put(
+                    new PartitionId(topic.topicId(), partition),
+                    new GroupOffset(name, topic.topicId(), partition, offset, leaderEpoch, metadata));
+            return Errors.NONE;
+        }
+
+        List<GroupOffset> offsets() {
+            return List.copyOf(accepted.values());
+        }
+    }
+}

@@ -1,0 +1,295 @@
+package io.tidemark.kafka;
+
+import static io.tidemark.kafka.AdminAssertions.assertFails;
+import static io.tidemark.kafka.KafkaFixture.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.wire.ErrorCode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
+import org.apache.kafka.clients.admin.MemberToRemove;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka's consumer and admin client against the native coordinator. */
+class ConsumerGroupsTest {
+    private static final Duration POLL = Duration.ofMillis(10);
+    private static final TopicPartition FIRST = new TopicPartition("t", 0);
+    private static final TopicPartition SECOND = new TopicPartition("t", 1);
+
+    private static KafkaFixture cluster;
+    private static Admin admin;
+
+    @BeforeAll
+    static void start(@TempDir Path root) throws Exception {
+        cluster = KafkaFixture.start(root, 1);
+        admin = Admin.create(cluster.properties("retry.backoff.ms", 10));
+        admin.createTopics(List.of(new NewTopic("t", 4, (short) 1))).all().get();
+    }
+
+    @AfterAll
+    static void stop() {
+        admin.close();
+        cluster.close();
+    }
+
+    private static KafkaConsumer<String, String> member(KafkaFixture brokers, String group, Object... pairs) {
+        Map<String, Object> config = brokers.properties(pairs);
+        config.putAll(Map.of(
+                "group.id",
+                group,
+                "heartbeat.interval.ms",
+                20,
+                "retry.backoff.ms",
+                10,
+                "fetch.max.wait.ms",
+                20,
+                "enable.auto.commit",
+                false));
+        var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+        consumer.subscribe(List.of("t"));
+        return consumer;
+    }
+
+    private static void awaitShares(KafkaConsumer<?, ?>... consumers) {
+        await("equal assignments", () -> {
+            Stream.of(consumers).forEach(consumer -> consumer.poll(POLL));
+            return Stream.of(consumers)
+                    .allMatch(consumer -> consumer.assignment().size() == 4 / consumers.length);
+        });
+    }
+
+    private static Map<TopicPartition, OffsetAndMetadata> offsets(String group) throws Exception {
+        return admin.listConsumerGroupOffsets(group)
+                .partitionsToOffsetAndMetadata()
+                .get();
+    }
+
+    private static ConsumerGroupDescription describe(String group) throws Exception {
+        return admin.describeConsumerGroups(List.of(group)).all().get().get(group);
+    }
+
+    @Test
+    void nativeAndKafkaMembersShareAGroupUnderEitherLeader() throws Exception {
+        var config = io.tidemark.client.ConsumerConfig.builder()
+                .groupId("mixed")
+                .heartbeatInterval(POLL.multipliedBy(2))
+                .build();
+        try (var own = cluster.client().consumer(config)) {
+            // The first Kafka member leads. When it has left, the native member does.
+            for (int round = 0; round < 2; round++) {
+                try (var kafka = member(cluster, "mixed")) {
+                    if (round == 0) {
+                        awaitShares(kafka);
+                        own.subscribe(List.of("t"));
+                    }
+                    await("two halves", () -> {
+                        kafka.poll(POLL);
+                        own.poll(POLL);
+                        Set<Integer> all = new HashSet<>();
+                        kafka.assignment().forEach(each -> all.add(each.partition()));
+                        own.assignment().forEach(each -> all.add(each.partition()));
+                        return kafka.assignment().size() == 2
+                                && own.assignment().size() == 2
+                                && all.size() == 4;
+                    });
+                    assertEquals(
+                            List.of(2, 2),
+                            describe("mixed").members().stream()
+                                    .map(each ->
+                                            each.assignment().topicPartitions().size())
+                                    .toList());
+                    kafka.commitSync(Map.of(FIRST, new OffsetAndMetadata(0, "round " + round)));
+                    assertEquals(
+                            "round " + round,
+                            cluster.client()
+                                    .admin()
+                                    .listConsumerGroupOffsets("mixed")
+                                    .get(new io.tidemark.log.TopicPartition("t", 0))
+                                    .metadata());
+                }
+            }
+        }
+    }
+
+    @Test
+    void cooperativeMembersKeepPartitionsDuringARebalance() throws Exception {
+        Object[] cooperative = {"partition.assignment.strategy", CooperativeStickyAssignor.class.getName()};
+        try (var first = member(cluster, "cooperative", cooperative);
+                var second = member(cluster, "cooperative", cooperative)) {
+            awaitShares(first);
+            await("the handover", () -> {
+                first.poll(POLL);
+                second.poll(POLL);
+                assertTrue(first.assignment().size() >= 2);
+                return second.assignment().size() == 2;
+            });
+            assertTrue(Collections.disjoint(first.assignment(), second.assignment()));
+            assertEquals("cooperative-sticky", describe("cooperative").partitionAssignor());
+        }
+    }
+
+    @Test
+    void aStaticMemberIsReplacedWithoutARebalance() throws Exception {
+        try (var old = member(cluster, "static", "group.instance.id", "a");
+                var next = member(cluster, "static", "group.instance.id", "a", "client.id", "x".repeat(300))) {
+            awaitShares(old);
+            awaitShares(next);
+            assertEquals(
+                    old.groupMetadata().generationId(), next.groupMetadata().generationId());
+            assertThrows(
+                    FencedInstanceIdException.class,
+                    () -> await("fencing", () -> !old.poll(POLL).isEmpty()));
+        }
+        var unknown = new MemberToRemove("b");
+        var removal = admin.removeMembersFromConsumerGroup(
+                "static", new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("a"), unknown)));
+        assertFails(Errors.UNKNOWN_MEMBER_ID, removal.memberResult(unknown));
+        assertEquals(GroupState.EMPTY, describe("static").groupState());
+    }
+
+    @Test
+    void onlyAnEmptyGroupCanBeResetOrDeleted() throws Exception {
+        var reset = Map.of(FIRST, new OffsetAndMetadata(7, Optional.of(3), "é"), SECOND, new OffsetAndMetadata(8));
+        try (var consumer = member(cluster, "managed")) {
+            awaitShares(consumer);
+            assertTrue(isListed("managed", GroupState.STABLE));
+            assertFalse(isListed("managed", GroupState.EMPTY));
+            assertFails(
+                    Errors.UNKNOWN_MEMBER_ID,
+                    admin.alterConsumerGroupOffsets("managed", reset).all());
+            assertFails(
+                    Errors.NON_EMPTY_GROUP,
+                    admin.deleteConsumerGroupOffsets("managed", Set.of(FIRST)).all());
+            assertFails(
+                    Errors.NON_EMPTY_GROUP,
+                    admin.deleteConsumerGroups(List.of("managed")).all());
+        }
+        await(
+                "the member's departure",
+                () -> cluster.client()
+                        .admin()
+                        .describeConsumerGroup("managed")
+                        .members()
+                        .isEmpty());
+        admin.alterConsumerGroupOffsets("managed", reset).all().get();
+        assertEquals(reset, offsets("managed"));
+        admin.deleteConsumerGroupOffsets("managed", Set.of(FIRST)).all().get();
+        assertEquals(Set.of(SECOND), offsets("managed").keySet());
+        var deleted = admin.deleteConsumerGroups(List.of("managed", "absent")).deletedGroups();
+        deleted.get("managed").get();
+        assertFails(Errors.GROUP_ID_NOT_FOUND, deleted.get("absent"));
+        assertEquals(GroupState.DEAD, describe("managed").groupState());
+    }
+
+    private static boolean isListed(String group, GroupState state) throws Exception {
+        return admin.listGroups(ListGroupsOptions.forConsumerGroups().inGroupStates(Set.of(state))).all().get().stream()
+                .anyMatch(each -> each.groupId().equals(group));
+    }
+
+    @Test
+    void aRecreatedTopicHasNoOffsets() throws Exception {
+        var topic = List.of(new NewTopic("again", 1, (short) 1));
+        var partition = new TopicPartition("again", 0);
+        admin.createTopics(topic).all().get();
+        admin.alterConsumerGroupOffsets("again", Map.of(partition, new OffsetAndMetadata(5)))
+                .all()
+                .get();
+        admin.deleteTopics(List.of("again")).all().get();
+        admin.createTopics(topic).all().get();
+        assertEquals(Map.of(), offsets("again"));
+        var spec = new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(partition));
+        assertNull(admin.listConsumerGroupOffsets(Map.of("again", spec))
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .get(partition));
+    }
+
+    @Test
+    void aTransactionalProducerIsToldWhyItFails() {
+        try (var producer = new KafkaProducer<>(
+                cluster.properties("transactional.id", "x"), new StringSerializer(), new StringSerializer())) {
+            KafkaException failure = assertThrows(KafkaException.class, producer::initTransactions);
+            assertTrue(failure.getMessage().contains("does not support transactions"), failure::toString);
+        }
+    }
+
+    @Test
+    void membersAndOffsetsSurviveTheCoordinator(@TempDir Path root) {
+        try (KafkaFixture three = KafkaFixture.start(root, 3)) {
+            await(
+                    "three brokers",
+                    () -> three.client().admin().describeCluster().brokers().size() == 3);
+            three.client().admin().createTopic("t", 4, 3);
+            int other = three.client().admin().describeCluster().controller() % 3 + 1;
+            try (KafkaSocket socket = three.connect(other)) {
+                var find = new FindCoordinatorRequestData().setKey("g");
+                await(
+                        "the groups topic",
+                        () -> socket.call(find, 3, FindCoordinatorResponseData.class)
+                                        .errorCode()
+                                == 0);
+            }
+            try (var consumer = member(three, "g")) {
+                awaitShares(consumer);
+                var committed = Map.of(FIRST, new OffsetAndMetadata(0, "before"));
+                consumer.commitSync(committed);
+                int generation = consumer.groupMetadata().generationId();
+
+                three.broker(three.client().admin().describeConsumerGroup("g").coordinator())
+                        .abort();
+
+                assertEquals(committed, consumer.committed(Set.of(FIRST)));
+                consumer.commitSync(Map.of(FIRST, new OffsetAndMetadata(0, "after")));
+                awaitShares(consumer);
+                assertEquals(generation, consumer.groupMetadata().generationId());
+            }
+        }
+    }
+
+    @Test
+    void anUnavailableCoordinatorGivesCodesThatConsumersRetry() {
+        for (ErrorCode code : List.of(
+                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                ErrorCode.BACK_PRESSURE,
+                ErrorCode.BROKER_CLOSING)) {
+            assertTrue(Set.of(Errors.NOT_COORDINATOR, Errors.COORDINATOR_NOT_AVAILABLE)
+                    .contains(MembershipHandler.memberError(code)));
+            assertTrue(Set.of(Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS)
+                    .contains(OffsetFetchHandler.groupError(code)));
+        }
+    }
+}
