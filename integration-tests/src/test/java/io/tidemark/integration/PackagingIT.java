@@ -180,6 +180,23 @@ final class PackagingIT {
         }
     }
 
+    @Test
+    void shouldRelocateKafkaAndKeepItsNotice() throws IOException {
+        Path lib = cli.toRealPath().resolveSibling("../lib");
+        try (ZipFile jar = new ZipFile(
+                        lib.resolve("tidemark-kafka-" + VERSION + ".jar").toFile());
+                Stream<Path> jars = Files.list(lib)) {
+            assertEquals(
+                    List.of("LICENSE", "NOTICE"),
+                    jar.stream()
+                            .map(ZipEntry::getName)
+                            .filter(name -> !name.matches(".*/|io/tidemark/.*|META-INF/.*"))
+                            .sorted()
+                            .toList());
+            assertTrue(jars.noneMatch(other -> other.getFileName().toString().startsWith("kafka-clients")));
+        }
+    }
+
     private static ZipFile jar(String module, String suffix) throws IOException {
         return new ZipFile("../" + module + "/target/tidemark-" + module + "-" + VERSION + suffix + ".jar");
     }

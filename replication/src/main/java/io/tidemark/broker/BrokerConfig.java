@@ -183,10 +183,9 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.KAFKA_PORT.get(values.byName);
     }
 
-    /** Returns the address that Kafka clients connect to. */
+    /** Returns the address that Kafka clients connect to, or an empty string for {@link #advertisedHost}. */
     public String kafkaAdvertisedHost() {
-        String host = BrokerSetting.KAFKA_ADVERTISED_HOST.get(values.byName);
-        return host.isEmpty() ? advertisedHost() : host;
+        return BrokerSetting.KAFKA_ADVERTISED_HOST.get(values.byName);
     }
 
     /** Returns the port that Kafka clients connect to, or 0 for the bound port. */

@@ -84,9 +84,11 @@ final class KafkaListener implements ProtocolListener {
         } catch (TransportException e) {
             throw new TransportException("kafka.port is unusable: " + e.getMessage(), e);
         }
+        String host = config.kafkaAdvertisedHost().isEmpty() ? config.advertisedHost() : config.kafkaAdvertisedHost();
         // Clients expect an IPv6 address without brackets.
-        String host = config.kafkaAdvertisedHost().replace("[", "").replace("]", "");
-        return new Endpoint(host, config.kafkaAdvertisedPort() == 0 ? bound.getPort() : config.kafkaAdvertisedPort());
+        return new Endpoint(
+                host.replace("[", "").replace("]", ""),
+                config.kafkaAdvertisedPort() == 0 ? bound.getPort() : config.kafkaAdvertisedPort());
     }
 
     private KafkaConnection accept(RawConnection socket) {

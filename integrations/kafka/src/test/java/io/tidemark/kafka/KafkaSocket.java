@@ -105,6 +105,14 @@ final class KafkaSocket implements AutoCloseable {
         }
     }
 
+    int readUntilClosed() {
+        try {
+            return socket.getInputStream().readAllBytes().length;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Waits for the next byte, and returns whether the broker closed the connection instead. */
     boolean isClosedByBroker() {
         try {
