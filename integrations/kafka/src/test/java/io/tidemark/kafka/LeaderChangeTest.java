@@ -1,0 +1,144 @@
+package io.tidemark.kafka;
+
+import static io.tidemark.kafka.RecordRequests.assertError;
+import static io.tidemark.kafka.RecordRequests.batch;
+import static io.tidemark.kafka.RecordRequests.consumer;
+import static io.tidemark.kafka.RecordRequests.createTopic;
+import static io.tidemark.kafka.RecordRequests.deleteRecords;
+import static io.tidemark.kafka.RecordRequests.endOfEpoch;
+import static io.tidemark.kafka.RecordRequests.fetch;
+import static io.tidemark.kafka.RecordRequests.first;
+import static io.tidemark.kafka.RecordRequests.idempotent;
+import static io.tidemark.kafka.RecordRequests.listOffset;
+import static io.tidemark.kafka.RecordRequests.poll;
+import static io.tidemark.kafka.RecordRequests.produce;
+import static io.tidemark.kafka.RecordRequests.send;
+import static io.tidemark.kafka.RecordRequests.values;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.client.NewTopic;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Broker 1 is the controller, 2 the first leader, and 3 its follower. */
+class LeaderChangeTest {
+    private static final String TOPIC = "events";
+
+    @TempDir
+    Path root;
+
+    private KafkaFixture cluster;
+    private KafkaSocket leader;
+
+    private void start(int minIsr) {
+        cluster = KafkaFixture.start(root, 3);
+        createTopic(
+                cluster,
+                NewTopic.builder(TOPIC).assignment(List.of(List.of(2, 3))).minIsr(minIsr));
+        leader = cluster.connect(2);
+        assertEquals(0, send(leader, produce(TOPIC, batch("a", "b"))).baseOffset());
+    }
+
+    @AfterEach
+    void stop() {
+        leader.close();
+        cluster.close();
+    }
+
+    private void restartAndConnect(int id) {
+        leader.close();
+        var broker = cluster.add(root, config -> config.brokerId(id).dataDirectory(root.resolve("broker-" + id)));
+        leader = new KafkaSocket(broker.kafkaAddress().orElseThrow());
+    }
+
+    private void awaitOffsets(Errors error) {
+        KafkaFixture.await(error.name(), () -> listOffset(leader, TOPIC, -1, 6).errorCode() == error.code());
+    }
+
+    @Test
+    void uncommittedRecordsAreNeitherAcknowledgedNorRead() {
+        start(2);
+        cluster.broker(3).close();
+        assertEquals(
+                2,
+                send(leader, produce(TOPIC, idempotent(0, 0, "c")).setAcks((short) 1))
+                        .baseOffset());
+        assertNotEquals(
+                0,
+                send(leader, produce(TOPIC, idempotent(0, 0, "c")).setTimeoutMs(50))
+                        .errorCode());
+        for (int replicaId : new int[] {3, -2, -1}) {
+            assertEquals(
+                    2, send(leader, fetch(TOPIC, 3).setReplicaId(replicaId)).highWatermark());
+            assertEquals(List.of("a", "b"), values(send(leader, fetch(TOPIC, 0).setReplicaId(replicaId))));
+        }
+
+        cluster.broker(2).close();
+        restartAndConnect(2);
+        awaitOffsets(Errors.OFFSET_NOT_AVAILABLE);
+        assertError(Errors.NOT_LEADER_OR_FOLLOWER, send(leader, fetch(TOPIC, 0)).errorCode());
+        assertError(
+                Errors.NOT_LEADER_OR_FOLLOWER, listOffset(leader, TOPIC, -1, 4).errorCode());
+    }
+
+    @Test
+    void aConsumerDetectsTheRecordsThatAnUncleanElectionLost() {
+        start(1);
+        cluster.client().admin().alterTopic(TOPIC, Map.of("unclean.leader.election.enable", "true"));
+        try (var consumer = consumer(cluster, TOPIC, 1, "reconnect.backoff.max.ms", 50, "retry.backoff.max.ms", 100)) {
+            cluster.broker(3).close();
+            assertEquals(2, send(leader, produce(TOPIC, batch("lost"))).baseOffset());
+            int epoch = poll(consumer, 3).get(2).leaderEpoch().orElseThrow();
+            cluster.broker(2).close();
+            restartAndConnect(3);
+            awaitOffsets(Errors.NONE);
+            assertEquals(2, send(leader, produce(TOPIC, batch("x", "y"))).baseOffset());
+
+            var truncation = assertThrows(LogTruncationException.class, () -> poll(consumer, 1));
+            assertEquals(
+                    2,
+                    truncation
+                            .divergentOffsets()
+                            .get(new TopicPartition(TOPIC, 0))
+                            .offset());
+
+            FetchRequestData request = fetch(TOPIC, 3);
+            first(request).setLastFetchedEpoch(epoch);
+            assertEquals(2, send(leader, request).divergingEpoch().endOffset());
+            first(request).setCurrentLeaderEpoch(epoch);
+            assertError(Errors.FENCED_LEADER_EPOCH, send(leader, request).errorCode());
+            first(request).setCurrentLeaderEpoch(1000);
+            assertError(Errors.UNKNOWN_LEADER_EPOCH, send(leader, request).errorCode());
+            assertEquals(-1, endOfEpoch(leader, TOPIC, 1000, 2).endOffset());
+        }
+    }
+
+    @Test
+    void deletedRecordsStayDeletedUnderTheNextLeader() {
+        start(1);
+        int epoch = listOffset(leader, TOPIC, -1, 6).leaderEpoch();
+        assertError(
+                Errors.OFFSET_OUT_OF_RANGE, deleteRecords(leader, TOPIC, 3, 0).errorCode());
+        assertEquals(1, deleteRecords(leader, TOPIC, 1, 1).lowWatermark());
+        assertError(Errors.NONE, deleteRecords(leader, TOPIC, -1, 2).errorCode());
+
+        cluster.broker(2).close();
+        leader.close();
+        leader = cluster.connect(3);
+        awaitOffsets(Errors.NONE);
+        assertEquals(2, listOffset(leader, TOPIC, -2, 6).offset());
+        assertError(Errors.OFFSET_OUT_OF_RANGE, send(leader, fetch(TOPIC, 1)).errorCode());
+        assertEquals(new EpochEndOffset().setLeaderEpoch(epoch).setEndOffset(2), endOfEpoch(leader, TOPIC, epoch, 3));
+    }
+}
