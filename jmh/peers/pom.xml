@@ -36,6 +36,18 @@
           <artifactId>kafka-test-common-runtime</artifactId>
           <version>${peer.version}</version>
         </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>${peer.version}</version>
+          <classifier>test-fixtures</classifier>
+        </dependency>
+        <!-- KafkaClusterTestKit always generates certificates. -->
+        <dependency>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>bcpkix-jdk18on</artifactId>
+          <version>1.84</version>
+        </dependency>
       </dependencies>
     </profile>
     <profile>

@@ -13,6 +13,8 @@ public enum ClusterType {
     TIDEMARK_EMBEDDED(null, Load.Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
     TIDEMARK_ONE_JVM(null, Load.Option.FSYNC),
+    /** Three broker JVMs and a JVM with Kafka's client. */
+    TIDEMARK_LISTENER(null, Load.Option.NONE),
     /** Three broker JVMs and a client JVM. */
     KAFKA("kafka", Load.Option.NONE),
     /** Three nodes in one JVM; tasks are applied at the leader. */
@@ -43,7 +45,8 @@ public enum ClusterType {
             case TIDEMARK_TLS -> TidemarkCluster.withTls(directory);
             case TIDEMARK_EMBEDDED -> new TidemarkCluster(directory, 1);
             case TIDEMARK_ONE_JVM -> new TidemarkCluster(directory, 3);
-            case KAFKA -> new KafkaCluster(directory);
+            case TIDEMARK_LISTENER -> new KafkaClients(ListenerCluster.start(directory));
+            case KAFKA -> new KafkaClients(KafkaCluster.start(directory));
             case JRAFT -> new JraftCluster(directory);
             case AERON -> new AeronNodes(directory);
         };

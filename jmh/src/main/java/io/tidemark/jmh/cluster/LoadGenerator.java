@@ -2,6 +2,7 @@ package io.tidemark.jmh.cluster;
 
 import io.tidemark.jmh.cluster.RunningCluster.Sender;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -44,7 +45,9 @@ final class LoadGenerator {
             sendBurst(sender);
         } while (System.nanoTime() - startNs < durationNs);
         sender.flush();
-        return Map.of("rate", sent * 1e9 / (System.nanoTime() - startNs));
+        Map<String, Double> metrics = new HashMap<>(Map.of("rate", sent * 1e9 / (System.nanoTime() - startNs)));
+        metrics.putAll(sender.latencyUnderLoad());
+        return metrics;
     }
 
     private void sendBurst(Sender sender) throws Exception {

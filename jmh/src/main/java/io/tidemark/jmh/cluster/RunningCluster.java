@@ -1,5 +1,7 @@
 package io.tidemark.jmh.cluster;
 
+import java.util.Map;
+
 /** Three running nodes. They stop with the JVM that started them. */
 interface RunningCluster {
     /**
@@ -21,6 +23,11 @@ interface RunningCluster {
 
         /** Waits until every record has committed or failed. */
         void flush() throws Exception;
+
+        /** After a flush, returns the percentiles that the sender measured itself, in µs. */
+        default Map<String, Double> latencyUnderLoad() {
+            return Map.of();
+        }
 
         /** Frees the sample's resources, and returns how many of its records committed. */
         long finish() throws Exception;

@@ -19,15 +19,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** A {@link ClusterWorker} in a child JVM. */
+/** A child JVM that prints samples, by default a {@link ClusterWorker}. */
 final class ClusterProcess implements AutoCloseable {
     private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(2);
 
     private final Process process;
     private final Path log;
 
-    /** Reads the peer's class path from {@code target/peers}, and logs to {@code target/compare}. */
     ClusterProcess(ClusterType type, Path target) throws IOException {
+        this(type, target, ClusterWorker.class, Path.of(System.getProperty("java.io.tmpdir")));
+    }
+
+    /** Reads the peer's class path from {@code target/peers}, and logs to {@code target/compare}. */
+    ClusterProcess(ClusterType type, Path target, Class<?> main, Path directory) throws IOException {
         String classPath = Jvm.CLASS_PATH;
         if (type.peer() != null) {
             classPath = Files.readString(target.resolve("peers/" + type.peer() + ".classpath"))
@@ -35,26 +39,30 @@ final class ClusterProcess implements AutoCloseable {
                     + File.pathSeparator
                     + classPath;
         }
-        log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + ".log");
-        process = Jvm.command(
-                        classPath,
-                        Path.of(System.getProperty("java.io.tmpdir")),
-                        ClusterWorker.class,
-                        List.of(type.name()))
+        log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + "-" + main.getSimpleName() + ".log");
+        process = Jvm.command(classPath, directory, main, List.of(type.name()))
                 .redirectError(log.toFile())
                 .start();
     }
 
     Map<String, Double> sample(Load load, Duration duration) throws IOException {
-        String reply;
         try {
             process.outputWriter()
                     .append(load + " " + duration.toMillis() + "\n")
                     .flush();
+        } catch (IOException e) {
+            throw new IOException("the cluster exited: load=" + load + ", log=" + log, e);
+        }
+        return nextSample(load.toString());
+    }
+
+    Map<String, Double> nextSample(String load) throws IOException {
+        String reply;
+        try {
             reply = CompletableFuture.supplyAsync(this::readReply)
                     .orTimeout(REPLY_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .join();
-        } catch (IOException | CompletionException e) {
+        } catch (CompletionException e) {
             String what = e.getCause() instanceof TimeoutException ? "timed out" : "exited";
             throw new IOException("the cluster " + what + ": load=" + load + ", log=" + log, e);
         }

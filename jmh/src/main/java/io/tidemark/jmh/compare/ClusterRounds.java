@@ -52,7 +52,9 @@ final class ClusterRounds {
         List<Load> loads =
                 new ArrayList<>(sourcesOf(type).map(Source.Cluster::load).toList());
         // Large batches alone make too few requests for the JIT to compile the request path.
-        loads.add(0, new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE));
+        Load requests = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE);
+        loads.remove(requests);
+        loads.add(0, requests);
         Duration warmup = warmup(type).multipliedBy(effort.scale);
         System.err.println("compare: starting " + type + " and warming it for " + warmup.toSeconds() + " s");
         // At least two passes, since a new kind of load discards compiled code. Short samples bound disk use.
@@ -79,7 +81,7 @@ final class ClusterRounds {
     private static Duration warmup(ClusterType type) {
         return Duration.ofSeconds(
                 switch (type) {
-                    case KAFKA, TIDEMARK_TLS -> 70;
+                    case TIDEMARK_LISTENER, KAFKA, TIDEMARK_TLS -> 70;
                     case JRAFT -> 40;
                     case TIDEMARK_TCP, TIDEMARK_EMBEDDED -> 48;
                     case TIDEMARK_ONE_JVM -> 18;

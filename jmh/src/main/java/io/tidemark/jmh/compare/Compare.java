@@ -92,6 +92,8 @@ public final class Compare {
             Source first = row.figures().get(0).source();
             if (first instanceof Source.Jmh) {
                 JmhForks.run(row, effort, samples, target);
+            } else if (first instanceof Source.Start) {
+                ColdStarts.run(row, effort, samples, target);
             } else if (!samples.contains(first)) {
                 new ClusterRounds(clusterSources(rows, row.heading().section()), effort, samples).run(target);
             }

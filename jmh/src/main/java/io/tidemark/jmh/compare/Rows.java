@@ -23,6 +23,8 @@ final class Rows {
 
     private Rows() {
         throughput();
+        kafkaClient();
+        coldStart();
         tls();
         latency();
         fsynced();
@@ -69,6 +71,44 @@ final class Rows {
                     cluster(OURS, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
                     kafka);
         }
+    }
+
+    /** These rows stay in the previous section, so that Kafka's brokers are warmed only once. */
+    private void kafkaClient() {
+        for (int bytes : VALUE_BYTES) {
+            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
+            String title = "Kafka's producer, " + size(bytes);
+            add("kafka-produce-" + bytes, title, "records/s", Kind.RATE, 1.5, listenerPair(load, "rate"));
+            add("kafka-p99-" + bytes, title + ", p99 at full load", "µs", Kind.TIME, 1.0, listenerPair(load, "p99"));
+        }
+        Load single = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
+        add(
+                "kafka-p99-single",
+                "Kafka's producer, one in flight, p99",
+                "µs",
+                Kind.TIME,
+                1.0,
+                listenerPair(single, "p99"));
+    }
+
+    private static Figure[] listenerPair(Load load, String metric) {
+        return new Figure[] {
+            cluster(OURS, ClusterType.TIDEMARK_LISTENER, load, metric),
+            cluster("Kafka", ClusterType.KAFKA, load, metric)
+        };
+    }
+
+    private void coldStart() {
+        section = "Starting a test broker";
+        add("kafka-start", "Until the first acknowledged record", "ms", Kind.TIME, 5.0, startPair("acknowledged"));
+        add("kafka-start-ready", "Until the broker is ready", "ms", Kind.TIME, null, startPair("ready"));
+    }
+
+    private static Figure[] startPair(String metric) {
+        return new Figure[] {
+            new Figure(OURS, new Source.Start(ClusterType.TIDEMARK_LISTENER), metric),
+            new Figure("Kafka", new Source.Start(ClusterType.KAFKA), metric)
+        };
     }
 
     private void tls() {

@@ -10,6 +10,9 @@ sealed interface Source {
     record Jmh(String benchmark, int warmups, int iterations, int iterationMs, List<String> parameters)
             implements Source {}
 
+    /** The start of one embedded broker in a new JVM. */
+    record Start(ClusterType type) implements Source {}
+
     /** A load on a cluster. */
     record Cluster(ClusterType type, Load load) implements Source {}
 }

@@ -1,0 +1,45 @@
+package io.tidemark.jmh.compare;
+
+import io.tidemark.jmh.cluster.ColdStart;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.agrona.IoUtil;
+
+/** Runs {@link ColdStart} for each system in turns. The first round only loads the jars into the page cache. */
+final class ColdStarts {
+    private ColdStarts() {}
+
+    static void run(Row row, Effort effort, Samples samples, Path target) {
+        List<Source.Start> sources = new ArrayList<>();
+        row.figures().forEach(figure -> sources.add((Source.Start) figure.source()));
+        sources.removeIf(samples::contains);
+        for (int round = 0; round <= effort.rounds; round++) {
+            for (Source.Start source : sources) {
+                try {
+                    Map<String, Double> metrics = sample(source, target);
+                    if (round > 0) {
+                        samples.add(source, metrics);
+                    }
+                } catch (IOException e) {
+                    samples.fail(source, e.toString());
+                }
+            }
+            sources.removeIf(samples::hasFailed);
+            Collections.reverse(sources);
+        }
+    }
+
+    private static Map<String, Double> sample(Source.Start source, Path target) throws IOException {
+        Path directory = Files.createTempDirectory("tidemark-start");
+        try (ClusterProcess process = new ClusterProcess(source.type(), target, ColdStart.class, directory)) {
+            return process.nextSample("start");
+        } finally {
+            IoUtil.delete(directory.toFile(), true);
+        }
+    }
+}
