@@ -20,6 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.NewTopic;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.LogTruncationException;
@@ -42,7 +43,10 @@ class LeaderChangeTest {
     private KafkaSocket leader;
 
     private void start(int minIsr) {
-        cluster = KafkaFixture.start(root, 3);
+        cluster = KafkaFixture.start(
+                root,
+                3,
+                config -> config.controller(controller -> controller.withLeaderElectionWaitTime(Duration.ZERO)));
         createTopic(
                 cluster,
                 NewTopic.builder(TOPIC).assignment(List.of(List.of(2, 3))).minIsr(minIsr));
