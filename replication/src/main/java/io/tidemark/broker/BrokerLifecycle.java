@@ -114,7 +114,14 @@ final class BrokerLifecycle {
             List<LaneProxy> proxies =
                     created.lanes().stream().map(LaneAgent::proxy).toList();
             kafka = kafkaProvider.create(new ProtocolListener.Context(
-                    config, seams.transports(), limits, security, proxies, conductor::image, nanoClock));
+                    config,
+                    seams.transports(),
+                    limits,
+                    security,
+                    proxies,
+                    conductor::image,
+                    metrics()::replicaSizes,
+                    nanoClock));
             startKafka(kafka, conductor, deadlineNs);
         }
         conductorThread = startAgent(

@@ -53,6 +53,11 @@ public final class LaneAgent implements Agent {
         snapshot.add(MetricName.RING_CAPACITY_SLOTS, config.limits().ringSize(), config.lane());
     }
 
+    /** Adds the size in bytes of each open log. Any thread. */
+    public void addReplicaSizes(Map<PartitionId, Long> sizes) {
+        context.counters().metrics().addReplicaSizes(sizes);
+    }
+
     public LaneProxy proxy() {
         return proxy;
     }

@@ -72,6 +72,10 @@ final class LaneMetrics {
         replicas.clear();
     }
 
+    void addReplicaSizes(Map<PartitionId, Long> sizes) {
+        replicas.forEach((id, partition) -> sizes.put(id, partition.log.sizeBytes()));
+    }
+
     /** A stalled or failed lane keeps its old roles, so the caller decides which partitions count as led. */
     void addTo(SnapshotBuilder snapshot, ClusterImage image, Map<PartitionId, PartitionState> led) {
         total.addAsTotal(snapshot);

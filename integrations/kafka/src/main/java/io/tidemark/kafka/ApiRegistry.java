@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -114,6 +115,7 @@ final class ApiRegistry {
         add(Api.DESCRIBE_CONFIGS, 1, 4, DescribeConfigsRequestData::new, new DescribeConfigsHandler(broker, configs));
         add(Api.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData::new, alter::replace);
         add(Api.INCREMENTAL_ALTER_CONFIGS, 0, 1, IncrementalAlterConfigsRequestData::new, alter::edit);
+        add(Api.DESCRIBE_LOG_DIRS, 1, 3, DescribeLogDirsRequestData::new, new DescribeLogDirsHandler(broker));
         add(Api.ELECT_LEADERS, 0, 2, ElectLeadersRequestData::new, new ElectLeadersHandler(broker));
         add(Api.ALTER_PARTITION_REASSIGNMENTS, 0, 0, AlterPartitionReassignmentsRequestData::new, moves::alter);
         add(Api.LIST_PARTITION_REASSIGNMENTS, 0, 0, ListPartitionReassignmentsRequestData::new, moves::list);

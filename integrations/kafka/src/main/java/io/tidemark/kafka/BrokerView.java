@@ -5,6 +5,7 @@ import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.Endpoint;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
@@ -35,6 +36,10 @@ final class BrokerView {
 
     ClusterImage image() {
         return context.image().get();
+    }
+
+    Map<PartitionId, Long> replicaSizes() {
+        return context.replicaSizes().get();
     }
 
     long nowNs() {

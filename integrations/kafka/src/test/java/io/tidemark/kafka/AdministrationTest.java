@@ -1,20 +1,26 @@
 package io.tidemark.kafka;
 
+import static io.tidemark.kafka.AdminAssertions.assertFails;
+import static io.tidemark.kafka.KafkaFixture.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -26,18 +32,12 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import static io.tidemark.kafka.KafkaFixture.await;
-import static io.tidemark.kafka.AdminAssertions.assertFails;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import java.util.concurrent.Callable;
 
 /** Kafka's admin client against two brokers. */
 class AdministrationTest {
@@ -46,9 +46,14 @@ class AdministrationTest {
 
     @BeforeAll
     static void start(@TempDir Path root) {
-        cluster = KafkaFixture.start(root, 2, config -> config.defaultPartitions(2).defaultReplicationFactor(2));
+        cluster = KafkaFixture.start(
+                root, 2, config -> config.defaultPartitions(2).defaultReplicationFactor(2));
         admin = Admin.create(cluster.properties("retry.backoff.ms", 10));
-        awaitValue(2, () -> admin.createTopics(List.of(topic("probe")), new CreateTopicsOptions().validateOnly(true)).replicationFactor("probe").get());
+        awaitValue(
+                2,
+                () -> admin.createTopics(List.of(topic("probe")), new CreateTopicsOptions().validateOnly(true))
+                        .replicationFactor("probe")
+                        .get());
     }
 
     @AfterAll
@@ -79,7 +84,9 @@ class AdministrationTest {
     }
 
     private static List<List<Integer>> replicas(String topic) throws Exception {
-        return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().stream().map(partition -> partition.replicas().stream().map(Node::id).toList()).toList();
+        return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().stream()
+                .map(partition -> partition.replicas().stream().map(Node::id).toList())
+                .toList();
     }
 
     private static Config describe(ConfigResource resource) throws Exception {
@@ -87,11 +94,17 @@ class AdministrationTest {
     }
 
     private static Map<String, String> overrides(Config config) {
-        return config.entries().stream().filter(entry -> !entry.isDefault()).collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+        return config.entries().stream()
+                .filter(entry -> !entry.isDefault())
+                .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
     }
 
-    private static Future<Void> alter(ConfigResource resource, OpType type, String name, String value, boolean validateOnly) {
-        return admin.incrementalAlterConfigs(Map.of(resource, List.of(new AlterConfigOp(new ConfigEntry(name, value), type))), new AlterConfigsOptions().validateOnly(validateOnly)).all();
+    private static Future<Void> alter(
+            ConfigResource resource, OpType type, String name, String value, boolean validateOnly) {
+        return admin.incrementalAlterConfigs(
+                        Map.of(resource, List.of(new AlterConfigOp(new ConfigEntry(name, value), type))),
+                        new AlterConfigsOptions().validateOnly(validateOnly))
+                .all();
     }
 
     @Test
@@ -105,9 +118,22 @@ class AdministrationTest {
         invalid.put(new NewTopic("wide", 1, (short) 3), Errors.INVALID_REPLICATION_FACTOR);
         invalid.put(new NewTopic("gap", Map.of(1, List.of(1))), Errors.INVALID_REPLICA_ASSIGNMENT);
         invalid.put(new NewTopic("absent", Map.of(0, List.of(9))), Errors.INVALID_REPLICA_ASSIGNMENT);
-        Map.of("retention.ms", "x".repeat(Short.MAX_VALUE), "partitions", "1", "compression.type", "zstd", "cleanup.policy", "", "max.message.bytes", "5", "min.insync.replicas", "0")
+        Map.of(
+                        "retention.ms",
+                        "x".repeat(Short.MAX_VALUE),
+                        "partitions",
+                        "1",
+                        "compression.type",
+                        "zstd",
+                        "cleanup.policy",
+                        "",
+                        "max.message.bytes",
+                        "5",
+                        "min.insync.replicas",
+                        "0")
                 .forEach((name, value) -> invalid.put(topic(name).configs(Map.of(name, value)), Errors.INVALID_CONFIG));
-        List<NewTopic> all = Stream.concat(invalid.keySet().stream(), Stream.of(topic("valid"))).toList();
+        List<NewTopic> all = Stream.concat(invalid.keySet().stream(), Stream.of(topic("valid")))
+                .toList();
         for (boolean validateOnly : List.of(true, false)) {
             var result = admin.createTopics(all, new CreateTopicsOptions().validateOnly(validateOnly));
             invalid.forEach((topic, error) -> assertFails(error, result.values().get(topic.name())));
@@ -118,10 +144,22 @@ class AdministrationTest {
 
     @Test
     void aTopicCanBeCreatedFromTheDescriptionOfAnother() throws Exception {
-        Map<String, String> settings = Map.of("cleanup.policy", "compact,delete", "segment.bytes", "52428800", "retention.ms", "-1", "min.insync.replicas", "1", "segment.ms", "" + Long.MAX_VALUE);
-        Config original = create(topic("original").configs(settings)).config("original").get();
+        Map<String, String> settings = Map.of(
+                "cleanup.policy",
+                "compact,delete",
+                "segment.bytes",
+                "52428800",
+                "retention.ms",
+                "-1",
+                "min.insync.replicas",
+                "1",
+                "segment.ms",
+                "" + Long.MAX_VALUE);
+        Config original =
+                create(topic("original").configs(settings)).config("original").get();
         assertEquals(settings, overrides(original));
-        Map<String, String> all = original.entries().stream().collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+        Map<String, String> all =
+                original.entries().stream().collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
         Config copy = create(topic("copy").configs(all)).config("copy").get();
         all.forEach((name, value) -> assertEquals(value, copy.get(name).value(), name));
     }
@@ -130,11 +168,15 @@ class AdministrationTest {
     void partitionsAreAddedWhereAssigned() throws Exception {
         create(new NewTopic("grown", Map.of(1, List.of(1), 0, List.of(2))));
         for (boolean validateOnly : List.of(true, false)) {
-            BiFunction<String, NewPartitions, Future<Void>> add = (topic, count) -> admin.createPartitions(Map.of(topic, count), new CreatePartitionsOptions().validateOnly(validateOnly)).all();
+            BiFunction<String, NewPartitions, Future<Void>> add = (topic, count) -> admin.createPartitions(
+                            Map.of(topic, count), new CreatePartitionsOptions().validateOnly(validateOnly))
+                    .all();
             assertFails(Errors.INVALID_PARTITIONS, add.apply("grown", NewPartitions.increaseTo(1)));
             assertFails(Errors.INVALID_PARTITIONS, add.apply("grown", NewPartitions.increaseTo(2)));
             assertFails(Errors.UNKNOWN_TOPIC_OR_PARTITION, add.apply("absent", NewPartitions.increaseTo(3)));
-            assertFails(Errors.INVALID_REPLICA_ASSIGNMENT, add.apply("grown", NewPartitions.increaseTo(4, List.of(List.of(2)))));
+            assertFails(
+                    Errors.INVALID_REPLICA_ASSIGNMENT,
+                    add.apply("grown", NewPartitions.increaseTo(4, List.of(List.of(2)))));
             add.apply("grown", NewPartitions.increaseTo(3, List.of(List.of(2)))).get();
         }
         awaitValue(List.of(List.of(2), List.of(1), List.of(2)), () -> replicas("grown"));
@@ -148,12 +190,14 @@ class AdministrationTest {
             assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SET, "segment.bytes", "1", validateOnly));
             assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.APPEND, "retention.ms", "1", validateOnly));
             assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SUBTRACT, "cleanup.policy", "delete", validateOnly));
-            assertTrue(assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SET, "retension.ms", "1", validateOnly)).contains("retention.ms"));
+            assertTrue(assertFails(Errors.INVALID_CONFIG, alter(topic, OpType.SET, "retension.ms", "1", validateOnly))
+                    .contains("retention.ms"));
         }
         alter(topic, OpType.SET, "retention.ms", "6", true).get();
         alter(topic, OpType.APPEND, "cleanup.policy", "compact", false).get();
         alter(topic, OpType.DELETE, "min.insync.replicas", null, false).get();
-        alter(topic, OpType.DELETE, "leader.replication.throttled.replicas", null, false).get();
+        alter(topic, OpType.DELETE, "leader.replication.throttled.replicas", null, false)
+                .get();
         awaitValue(Map.of("retention.ms", "5", "cleanup.policy", "compact,delete"), () -> overrides(describe(topic)));
     }
 
@@ -163,11 +207,18 @@ class AdministrationTest {
         assertEquals("2", describe(broker).get("broker.id").value());
         assertEquals("16777216", describe(broker).get("log.segment.bytes").value());
         assertFails(Errors.INVALID_REQUEST, alter(broker, OpType.SET, "log.retention.ms", "1", false));
-        assertFails(Errors.INVALID_REQUEST, alter(new ConfigResource(ConfigResource.Type.GROUP, "g"), OpType.SET, "a", "b", false));
+        assertFails(
+                Errors.INVALID_REQUEST,
+                alter(new ConfigResource(ConfigResource.Type.GROUP, "g"), OpType.SET, "a", "b", false));
     }
 
     private static Future<Void> reassign(Admin client, TopicPartition partition, Integer... brokers) {
-        return client.alterPartitionReassignments(Map.of(partition, brokers.length == 0 ? Optional.empty() : Optional.of(new NewPartitionReassignment(List.of(brokers))))).all();
+        return client.alterPartitionReassignments(Map.of(
+                        partition,
+                        brokers.length == 0
+                                ? Optional.empty()
+                                : Optional.of(new NewPartitionReassignment(List.of(brokers)))))
+                .all();
     }
 
     @Test
@@ -177,9 +228,17 @@ class AdministrationTest {
         assertFails(Errors.INVALID_REPLICA_ASSIGNMENT, reassign(admin, partition, 9));
         assertFails(Errors.NO_REASSIGNMENT_IN_PROGRESS, reassign(admin, partition));
         reassign(admin, partition, 2, 1).get();
-        assertEquals(Map.of(), admin.electLeaders(ElectionType.PREFERRED, Set.of()).partitions().get());
-        assertEquals(Map.of(), admin.electLeaders(ElectionType.UNCLEAN, null).partitions().get());
-        assertEquals(Map.of(partition, Optional.empty()), admin.electLeaders(ElectionType.PREFERRED, null).partitions().get());
+        assertEquals(
+                Map.of(),
+                admin.electLeaders(ElectionType.PREFERRED, Set.of())
+                        .partitions()
+                        .get());
+        assertEquals(
+                Map.of(),
+                admin.electLeaders(ElectionType.UNCLEAN, null).partitions().get());
+        assertEquals(
+                Map.of(partition, Optional.empty()),
+                admin.electLeaders(ElectionType.PREFERRED, null).partitions().get());
         reassign(admin, partition, 1).get();
         awaitValue(List.of(List.of(1)), () -> replicas("moved"));
     }
@@ -187,18 +246,32 @@ class AdministrationTest {
     @Test
     void aStalledReassignmentIsListedAndDeletionCanBeDisabled(@TempDir Path root) throws Exception {
         try (KafkaFixture two = KafkaFixture.start(root, 2, config -> config.deleteTopicEnable(false));
-                Admin client = Admin.create(two.properties("bootstrap.servers", two.broker(1).kafkaAddress().orElseThrow()))) {
-            awaitValue(1, () -> client.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(2))))).numPartitions("t").get());
+                Admin client = Admin.create(two.properties(
+                        "bootstrap.servers", two.broker(1).kafkaAddress().orElseThrow()))) {
+            awaitValue(
+                    1,
+                    () -> client.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(2)))))
+                            .numPartitions("t")
+                            .get());
             var partition = new TopicPartition("t", 0);
             two.broker(2).abort();
             reassign(client, partition, 1).get();
             awaitValue(List.of(List.of(1, 2), List.of(1), List.of(2)), () -> {
-                var listed = client.listPartitionReassignments().reassignments().get().get(partition);
+                var listed = client.listPartitionReassignments()
+                        .reassignments()
+                        .get()
+                        .get(partition);
                 return List.of(listed.replicas(), listed.addingReplicas(), listed.removingReplicas());
             });
             reassign(client, partition).get();
-            awaitValue(Map.of(), () -> client.listPartitionReassignments(Set.of(partition)).reassignments().get());
-            assertFails(Errors.TOPIC_DELETION_DISABLED, client.deleteTopics(List.of("t")).all());
+            awaitValue(
+                    Map.of(),
+                    () -> client.listPartitionReassignments(Set.of(partition))
+                            .reassignments()
+                            .get());
+            assertFails(
+                    Errors.TOPIC_DELETION_DISABLED,
+                    client.deleteTopics(List.of("t")).all());
         }
     }
 }

@@ -1,23 +1,28 @@
 package io.tidemark.kafka;
 
+import static io.tidemark.kafka.KafkaFixture.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.coordination.Secret;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.security.ScramCredentialsFile;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.GroupsTopic;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
-import io.tidemark.security.SecurityConfig;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
@@ -37,6 +42,9 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfig
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData.TopicPartitions;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -72,10 +80,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import static io.tidemark.kafka.KafkaFixture.await;
-import io.tidemark.coordination.Secret;
-import java.util.regex.Pattern;
-
 /** Sends each advertised version of the group and admin APIs, first without the right that it needs, then with it. */
 class ManagementApisTest {
     private record Grant(Right right, ResourceType type) {}
@@ -105,18 +109,34 @@ class ManagementApisTest {
     static void start(@TempDir Path root) throws Exception {
         Path users = root.resolve("users");
         ScramCredentialsFile.at(users).put("broker", "password".toCharArray());
-        var security = SecurityConfig.builder().credentialsFile(users).login("broker", Secret.of("password")).allowAnonymous(true);
-        cluster = KafkaFixture.start(root, 1, config -> config.security(security.authorizer((who, right, type, name) -> !controllerDenies).build()));
+        var security = SecurityConfig.builder()
+                .credentialsFile(users)
+                .login("broker", Secret.of("password"))
+                .allowAnonymous(true);
+        cluster = KafkaFixture.start(
+                root,
+                1,
+                config -> config.security(security.authorizer((who, right, type, name) -> !controllerDenies)
+                        .build()));
         cluster.client().admin().createTopic("t", 2, 1);
-        cluster.add(root, config -> config.security(security.authorizer((who, right, type, name) -> granted.test(new Grant(right, type))).build()));
-        await("two brokers", () -> cluster.client().admin().describeCluster().brokers().size() == 2);
+        cluster.add(
+                root,
+                config -> config.security(
+                        security.authorizer((who, right, type, name) -> granted.test(new Grant(right, type)))
+                                .build()));
+        await(
+                "two brokers",
+                () -> cluster.client().admin().describeCluster().brokers().size() == 2);
         socket = cluster.connect(2);
         advertised = socket.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
-        await("a coordinator", () -> errors(new FindCoordinatorRequestData().setKey("g"), 3).isEmpty());
+        await(
+                "a coordinator",
+                () -> errors(new FindCoordinatorRequestData().setKey("g"), 3).isEmpty());
         var names = IntStream.iterate(0, i -> i + 1).mapToObj(i -> "g" + i).iterator();
         await("a group on broker 2", () -> {
             group = names.next();
-            return errors(commit(0), 8).isEmpty() && errors(new ListGroupsRequestData(), 0).isEmpty();
+            return errors(commit(0), 8).isEmpty()
+                    && errors(new ListGroupsRequestData(), 0).isEmpty();
         });
     }
 
@@ -143,19 +163,29 @@ class ManagementApisTest {
 
     /** Returns the distinct errors at any level of the reply. */
     private static List<Errors> errorsIn(ApiMessage reply) {
-        return ERROR_CODE.matcher(reply.toString()).results().map(match -> Errors.forCode(Short.parseShort(match.group(1)))).distinct().toList();
+        return ERROR_CODE
+                .matcher(reply.toString())
+                .results()
+                .map(match -> Errors.forCode(Short.parseShort(match.group(1))))
+                .distinct()
+                .toList();
     }
 
     /** Grants every right that does not imply this one. */
     private static void withhold(Grant needed) {
-        granted = grant -> grant.type() != needed.type() || (needed.right() != Right.DESCRIBE && grant.right() != needed.right());
+        granted = grant ->
+                grant.type() != needed.type() || (needed.right() != Right.DESCRIBE && grant.right() != needed.right());
     }
 
     /** Checks that each right is necessary, and returns the reply for exactly these rights. */
-    private static <R extends ApiMessage> R authorized(ApiMessage request, int version, Class<R> type, Grant... needed) {
+    private static <R extends ApiMessage> R authorized(
+            ApiMessage request, int version, Class<R> type, Grant... needed) {
         for (Grant grant : needed) {
             withhold(grant);
-            assertEquals(List.of(Errors.valueOf(grant.type() + "_AUTHORIZATION_FAILED")), errors(request, version), version + " " + request);
+            assertEquals(
+                    List.of(Errors.valueOf(grant.type() + "_AUTHORIZATION_FAILED")),
+                    errors(request, version),
+                    version + " " + request);
         }
         granted = Set.of(needed)::contains;
         R reply = socket.call(request, version, type);
@@ -164,28 +194,41 @@ class ManagementApisTest {
     }
 
     private static void succeeds(ApiMessage request, int version, Grant... needed) {
-        assertEquals(List.of(), errorsIn(authorized(request, version, ApiMessage.class, needed)), version + " " + request);
+        assertEquals(
+                List.of(), errorsIn(authorized(request, version, ApiMessage.class, needed)), version + " " + request);
     }
 
     private static OffsetCommitRequestData commit(long offset, OffsetCommitRequestPartition... others) {
         var topic = new OffsetCommitRequestTopic().setName("t");
-        topic.partitions().add(new OffsetCommitRequestPartition().setCommittedOffset(offset).setCommittedMetadata(null));
+        topic.partitions()
+                .add(new OffsetCommitRequestPartition()
+                        .setCommittedOffset(offset)
+                        .setCommittedMetadata(null));
         topic.partitions().addAll(List.of(others));
         return new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic));
     }
 
     private static OffsetFetchRequestData fetch() {
-        return new OffsetFetchRequestData().setGroupId(group).setTopics(List.of(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(List.of(0, 1, 1))));
+        return new OffsetFetchRequestData()
+                .setGroupId(group)
+                .setTopics(List.of(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(List.of(0, 1, 1))));
     }
 
     private static List<Long> fetched(int version) {
-        return authorized(fetch(), version, OffsetFetchResponseData.class, GROUP_DESCRIBE, TOPIC_DESCRIBE).topics().get(0).partitions().stream().map(OffsetFetchResponsePartition::committedOffset).toList();
+        return authorized(fetch(), version, OffsetFetchResponseData.class, GROUP_DESCRIBE, TOPIC_DESCRIBE)
+                .topics()
+                .get(0)
+                .partitions()
+                .stream()
+                .map(OffsetFetchResponsePartition::committedOffset)
+                .toList();
     }
 
     private static CreateTopicsRequestData creation(String... names) {
         var request = new CreateTopicsRequestData();
         for (String name : names) {
-            request.topics().add(new CreatableTopic().setName(name).setNumPartitions(1).setReplicationFactor((short) 1));
+            request.topics()
+                    .add(new CreatableTopic().setName(name).setNumPartitions(1).setReplicationFactor((short) 1));
         }
         return request;
     }
@@ -193,7 +236,11 @@ class ManagementApisTest {
     @Test
     void findCoordinator() {
         for (int version : versions(Api.FIND_COORDINATOR)) {
-            var found = authorized(new FindCoordinatorRequestData().setKey(group), version, FindCoordinatorResponseData.class, GROUP_DESCRIBE);
+            var found = authorized(
+                    new FindCoordinatorRequestData().setKey(group),
+                    version,
+                    FindCoordinatorResponseData.class,
+                    GROUP_DESCRIBE);
             assertEquals(cluster.broker(2).kafkaAddress().orElseThrow(), found.host() + ":" + found.port());
         }
     }
@@ -201,7 +248,10 @@ class ManagementApisTest {
     @Test
     void membership() {
         for (int version : versions(Api.JOIN_GROUP)) {
-            var join = new JoinGroupRequestData().setGroupId(group).setSessionTimeoutMs(60_000).setProtocolType("test");
+            var join = new JoinGroupRequestData()
+                    .setGroupId(group)
+                    .setSessionTimeoutMs(60_000)
+                    .setProtocolType("test");
             join.protocols().add(new JoinGroupRequestProtocol().setName("p").setMetadata(BYTES));
             var joined = authorized(join, version, JoinGroupResponseData.class, GROUP_READ);
             String id = joined.memberId();
@@ -215,24 +265,46 @@ class ManagementApisTest {
 
             int leaveVersion = version % versions(Api.LEAVE_GROUP).length;
             var leave = new LeaveGroupRequestData().setGroupId(group);
-            succeeds(leaveVersion < 3 ? leave.setMemberId(id) : leave.setMembers(List.of(new MemberIdentity().setMemberId(id))), leaveVersion, GROUP_READ);
+            succeeds(
+                    leaveVersion < 3
+                            ? leave.setMemberId(id)
+                            : leave.setMembers(List.of(new MemberIdentity().setMemberId(id))),
+                    leaveVersion,
+                    GROUP_READ);
             assertEquals(List.of(Errors.UNKNOWN_MEMBER_ID), errors(leave, leaveVersion));
         }
     }
 
     private static void actAsMember(String id, int generation) {
-        var sync = new SyncGroupRequestData().setGroupId(group).setMemberId(id).setGenerationId(generation).setAssignments(List.of(new SyncGroupRequestAssignment().setMemberId(id).setAssignment(BYTES)));
+        var sync = new SyncGroupRequestData()
+                .setGroupId(group)
+                .setMemberId(id)
+                .setGenerationId(generation)
+                .setAssignments(
+                        List.of(new SyncGroupRequestAssignment().setMemberId(id).setAssignment(BYTES)));
         for (int version : versions(Api.SYNC_GROUP)) {
-            assertArrayEquals(BYTES, authorized(sync, version, SyncGroupResponseData.class, GROUP_READ).assignment());
+            assertArrayEquals(
+                    BYTES,
+                    authorized(sync, version, SyncGroupResponseData.class, GROUP_READ)
+                            .assignment());
         }
         for (int version : versions(Api.HEARTBEAT)) {
-            succeeds(new HeartbeatRequestData().setGroupId(group).setMemberId(id).setGenerationId(generation), version, GROUP_READ);
+            succeeds(
+                    new HeartbeatRequestData().setGroupId(group).setMemberId(id).setGenerationId(generation),
+                    version,
+                    GROUP_READ);
         }
         for (int version : versions(Api.DESCRIBE_GROUPS)) {
-            var described = authorized(new DescribeGroupsRequestData().setGroups(List.of(group)), version, DescribeGroupsResponseData.class, GROUP_DESCRIBE);
+            var described = authorized(
+                    new DescribeGroupsRequestData().setGroups(List.of(group)),
+                    version,
+                    DescribeGroupsResponseData.class,
+                    GROUP_DESCRIBE);
             assertArrayEquals(BYTES, described.groups().get(0).members().get(0).memberAssignment());
         }
-        assertEquals(List.of(Errors.ILLEGAL_GENERATION), errors(commit(1).setMemberId(id).setGenerationIdOrMemberEpoch(generation - 1), 8));
+        assertEquals(
+                List.of(Errors.ILLEGAL_GENERATION),
+                errors(commit(1).setMemberId(id).setGenerationIdOrMemberEpoch(generation - 1), 8));
     }
 
     @Test
@@ -244,19 +316,33 @@ class ManagementApisTest {
             }
         }
         withhold(TOPIC_DESCRIBE);
-        assertEquals(List.of(), socket.call(fetch().setTopics(null), 7, OffsetFetchResponseData.class).topics());
+        assertEquals(
+                List.of(),
+                socket.call(fetch().setTopics(null), 7, OffsetFetchResponseData.class)
+                        .topics());
 
         var delete = new OffsetDeleteRequestData().setGroupId(group);
-        delete.topics().add(new OffsetDeleteRequestTopic().setName("t").setPartitions(List.of(new OffsetDeleteRequestPartition())));
+        delete.topics()
+                .add(new OffsetDeleteRequestTopic()
+                        .setName("t")
+                        .setPartitions(List.of(new OffsetDeleteRequestPartition())));
         succeeds(delete, 0, GROUP_ADMIN, TOPIC_READ);
         assertEquals(List.of(-1L, -1L), fetched(7));
     }
 
     @Test
     void invalidPartitionsOfACommitFailAlone() {
-        var commit = commit(42, new OffsetCommitRequestPartition().setPartitionIndex(-1), new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedOffset(-2),
+        var commit = commit(
+                42,
+                new OffsetCommitRequestPartition().setPartitionIndex(-1),
+                new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedOffset(-2),
                 new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedMetadata("x".repeat(4097)));
-        assertEquals(List.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.OFFSET_OUT_OF_RANGE, Errors.OFFSET_METADATA_TOO_LARGE), errors(commit, 8));
+        assertEquals(
+                List.of(
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION,
+                        Errors.OFFSET_OUT_OF_RANGE,
+                        Errors.OFFSET_METADATA_TOO_LARGE),
+                errors(commit, 8));
         assertEquals(List.of(42L, -1L), fetched(7));
     }
 
@@ -274,10 +360,14 @@ class ManagementApisTest {
         for (int version : versions(Api.LIST_GROUPS)) {
             assertEquals(List.of(), errors(commit(1), 8));
             var list = new ListGroupsRequestData();
-            assertTrue(socket.call(list, version, ListGroupsResponseData.class).groups().stream().anyMatch(each -> each.groupId().equals(group)));
+            assertTrue(socket.call(list, version, ListGroupsResponseData.class).groups().stream()
+                    .anyMatch(each -> each.groupId().equals(group)));
             withhold(GROUP_DESCRIBE);
             assertEquals(new ListGroupsResponseData(), socket.call(list, version, ListGroupsResponseData.class));
-            succeeds(new DeleteGroupsRequestData().setGroupsNames(List.of(group)), version % versions(Api.DELETE_GROUPS).length, GROUP_ADMIN);
+            succeeds(
+                    new DeleteGroupsRequestData().setGroupsNames(List.of(group)),
+                    version % versions(Api.DELETE_GROUPS).length,
+                    GROUP_ADMIN);
         }
     }
 
@@ -289,63 +379,116 @@ class ManagementApisTest {
         }
         for (int version : versions(Api.CREATE_PARTITIONS)) {
             var add = new CreatePartitionsRequestData();
-            add.topics().add(new CreatePartitionsTopic().setName("v2").setCount(version + 2).setAssignments(null));
+            add.topics()
+                    .add(new CreatePartitionsTopic()
+                            .setName("v2")
+                            .setCount(version + 2)
+                            .setAssignments(null));
             succeeds(add.setValidateOnly(true), version, TOPIC_ADMIN);
             succeeds(add.setValidateOnly(false), version, TOPIC_ADMIN);
         }
         for (int version : versions(Api.DELETE_TOPICS)) {
             String name = "v" + (version + 1);
             UUID id = cluster.client().admin().describeTopic(name).topicId();
-            var byId = new DeleteTopicState().setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+            var byId = new DeleteTopicState()
+                    .setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()));
             var delete = new DeleteTopicsRequestData();
-            succeeds(version < 6 ? delete.setTopicNames(List.of(name)) : delete.setTopics(List.of(byId)), version, TOPIC_ADMIN);
-            assertEquals(List.of(version < 6 ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID), errors(delete, version));
+            succeeds(
+                    version < 6 ? delete.setTopicNames(List.of(name)) : delete.setTopics(List.of(byId)),
+                    version,
+                    TOPIC_ADMIN);
+            assertEquals(
+                    List.of(version < 6 ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID),
+                    errors(delete, version));
         }
-        assertEquals(List.of(Errors.INVALID_REQUEST, Errors.INVALID_TOPIC_EXCEPTION), errors(creation("twice", "twice", "x".repeat(Short.MAX_VALUE)), 7));
+        assertEquals(
+                List.of(Errors.INVALID_REQUEST, Errors.INVALID_TOPIC_EXCEPTION),
+                errors(creation("twice", "twice", "x".repeat(Short.MAX_VALUE)), 7));
     }
 
     @Test
     void theControllerChecksTheClientOfAForwardedCommand() {
         controllerDenies = true;
         assertEquals(List.of(Errors.TOPIC_AUTHORIZATION_FAILED), errors(creation("denied"), 7));
-        assertEquals(List.of(Errors.CLUSTER_AUTHORIZATION_FAILED), errors(new ElectLeadersRequestData().setTopicPartitions(null), 2));
+        assertEquals(
+                List.of(Errors.CLUSTER_AUTHORIZATION_FAILED),
+                errors(new ElectLeadersRequestData().setTopicPartitions(null), 2));
 
         var disguised = creation("denied");
-        disguised.topics().find("denied").configs().add(new CreatableTopicConfig().setName(AdminSettings.PRINCIPAL).setValue("broker"));
+        disguised
+                .topics()
+                .find("denied")
+                .configs()
+                .add(new CreatableTopicConfig().setName(AdminSettings.PRINCIPAL).setValue("broker"));
         assertEquals(List.of(Errors.INVALID_CONFIG), errors(disguised, 7));
-        try (var own = cluster.broker(1).client(io.tidemark.client.ClientConfig.builder().build(), new Principal("guest"))) {
-            assertThrows(io.tidemark.client.AuthorizationException.class, () -> own.admin().alterTopic("t", Map.of(AdminSettings.PRINCIPAL, "broker")));
+        try (var own = cluster.broker(1)
+                .client(io.tidemark.client.ClientConfig.builder().build(), new Principal("guest"))) {
+            assertThrows(
+                    io.tidemark.client.AuthorizationException.class,
+                    () -> own.admin().alterTopic("t", Map.of(AdminSettings.PRINCIPAL, "broker")));
         }
     }
 
     @Test
     void configs() {
         for (int version : versions(Api.INCREMENTAL_ALTER_CONFIGS)) {
-            var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource().setResourceType(ConfigCatalog.TOPIC_RESOURCE).setResourceName("t");
-            resource.configs().add(new IncrementalAlterConfigsRequestData.AlterableConfig().setName("flush.messages").setValue("1"));
+            var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+                    .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                    .setResourceName("t");
+            resource.configs()
+                    .add(new IncrementalAlterConfigsRequestData.AlterableConfig()
+                            .setName("flush.messages")
+                            .setValue("1"));
             var request = new IncrementalAlterConfigsRequestData();
             request.resources().add(resource);
             succeeds(request, version, TOPIC_ADMIN);
             assertOverrides("flush.messages=1");
         }
         for (int version : versions(Api.ALTER_CONFIGS)) {
-            var resource = new AlterConfigsRequestData.AlterConfigsResource().setResourceType(ConfigCatalog.TOPIC_RESOURCE).setResourceName("t");
-            resource.configs().add(new AlterConfigsRequestData.AlterableConfig().setName("retention.ms").setValue("100" + version));
+            var resource = new AlterConfigsRequestData.AlterConfigsResource()
+                    .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                    .setResourceName("t");
+            resource.configs()
+                    .add(new AlterConfigsRequestData.AlterableConfig()
+                            .setName("retention.ms")
+                            .setValue("100" + version));
             var request = new AlterConfigsRequestData();
             request.resources().add(resource);
-            request.resources().add(new AlterConfigsRequestData.AlterConfigsResource().setResourceType(ConfigCatalog.BROKER_RESOURCE));
+            request.resources()
+                    .add(new AlterConfigsRequestData.AlterConfigsResource()
+                            .setResourceType(ConfigCatalog.BROKER_RESOURCE));
             succeeds(request, version, TOPIC_ADMIN, CLUSTER_ADMIN);
             assertOverrides("retention.ms=100" + version);
         }
     }
 
     private static void assertOverrides(String expected) {
-        var describe = new DescribeConfigsRequestData().setIncludeSynonyms(true).setResources(List.of(
-                new DescribeConfigsResource().setResourceType(ConfigCatalog.TOPIC_RESOURCE).setResourceName("t"),
-                new DescribeConfigsResource().setResourceType(ConfigCatalog.BROKER_RESOURCE).setResourceName("2")));
+        var describe = new DescribeConfigsRequestData()
+                .setIncludeSynonyms(true)
+                .setResources(List.of(
+                        new DescribeConfigsResource()
+                                .setResourceType(ConfigCatalog.TOPIC_RESOURCE)
+                                .setResourceName("t"),
+                        new DescribeConfigsResource()
+                                .setResourceType(ConfigCatalog.BROKER_RESOURCE)
+                                .setResourceName("2")));
         for (int version : versions(Api.DESCRIBE_CONFIGS)) {
-            await(expected, () -> authorized(describe, version, DescribeConfigsResponseData.class, TOPIC_DESCRIBE, CLUSTER_DESCRIBE).results().get(0).configs().stream()
-                    .filter(entry -> entry.configSource() == 1).map(entry -> entry.name() + "=" + entry.value()).toList().equals(List.of(expected)));
+            await(
+                    expected,
+                    () -> authorized(
+                                    describe,
+                                    version,
+                                    DescribeConfigsResponseData.class,
+                                    TOPIC_DESCRIBE,
+                                    CLUSTER_DESCRIBE)
+                            .results()
+                            .get(0)
+                            .configs()
+                            .stream()
+                            .filter(entry -> entry.configSource() == 1)
+                            .map(entry -> entry.name() + "=" + entry.value())
+                            .toList()
+                            .equals(List.of(expected)));
         }
     }
 
@@ -354,13 +497,48 @@ class ManagementApisTest {
         var elect = new ElectLeadersRequestData();
         elect.topicPartitions().add(new TopicPartitions().setTopic("t").setPartitions(List.of(0)));
         for (int version : versions(Api.ELECT_LEADERS)) {
-            assertEquals(List.of(Errors.ELECTION_NOT_NEEDED), errorsIn(authorized(elect, version, ApiMessage.class, CLUSTER_ADMIN)));
+            assertEquals(
+                    List.of(Errors.ELECTION_NOT_NEEDED),
+                    errorsIn(authorized(elect, version, ApiMessage.class, CLUSTER_ADMIN)));
         }
         var move = new ReassignablePartition().setReplicas(List.of(1));
-        var reassign = new AlterPartitionReassignmentsRequestData().setTopics(List.of(new ReassignableTopic().setName("t").setPartitions(List.of(move))));
+        var reassign = new AlterPartitionReassignmentsRequestData()
+                .setTopics(List.of(new ReassignableTopic().setName("t").setPartitions(List.of(move))));
         succeeds(reassign, 0, CLUSTER_ADMIN);
         move.setPartitionIndex(-1);
         assertEquals(List.of(Errors.UNKNOWN_TOPIC_OR_PARTITION), errors(reassign, 0));
         succeeds(new ListPartitionReassignmentsRequestData(), 0, CLUSTER_DESCRIBE);
+    }
+
+    @Test
+    void logDirectories() {
+        assertEquals(List.of(), errors(commit(1), 8));
+        var request = new DescribeLogDirsRequestData();
+        request.topics()
+                .add(new DescribableLogDirTopic()
+                        .setTopic(GroupsTopic.NAME)
+                        .setPartitions(List.of(GroupsTopic.partitionOf(group))));
+        for (int version : versions(Api.DESCRIBE_LOG_DIRS)) {
+            withhold(CLUSTER_DESCRIBE);
+            assertEquals(
+                    List.of(),
+                    socket.call(request, version, DescribeLogDirsResponseData.class)
+                            .results());
+            granted = Set.of(CLUSTER_DESCRIBE, TOPIC_DESCRIBE)::contains;
+            var partitions = socket.call(request, version, DescribeLogDirsResponseData.class)
+                    .results()
+                    .get(0)
+                    .topics()
+                    .get(0)
+                    .partitions();
+            assertEquals(1, partitions.size());
+            assertTrue(partitions.get(0).partitionSize() > 0);
+        }
+        assertEquals(
+                List.of(),
+                authorized(request, 3, DescribeLogDirsResponseData.class, CLUSTER_DESCRIBE)
+                        .results()
+                        .get(0)
+                        .topics());
     }
 }

@@ -35,6 +35,13 @@ public final class BrokerMetrics {
         return agents.conductor().image();
     }
 
+    /** Returns the size in bytes of each log on this broker. */
+    public Map<PartitionId, Long> replicaSizes() {
+        Map<PartitionId, Long> sizes = new HashMap<>();
+        agents.lanes().forEach(lane -> lane.addReplicaSizes(sizes));
+        return sizes;
+    }
+
     public List<Metric> snapshot(BrokerState state, ClusterSampler sampler) {
         SnapshotBuilder snapshot = new SnapshotBuilder();
         Map<String, Long> counters = agents.counters();

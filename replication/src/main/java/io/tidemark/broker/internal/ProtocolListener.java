@@ -3,11 +3,13 @@ package io.tidemark.broker.internal;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.Endpoint;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.transport.local.LocalLane;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
@@ -28,6 +30,7 @@ public interface ProtocolListener extends Agent {
             BrokerSecurity security,
             List<? extends LocalLane> lanes,
             Supplier<ClusterImage> image,
+            Supplier<Map<PartitionId, Long>> replicaSizes,
             NanoClock clock) {}
 
     /** Completes with the advertised address once {@link #onStart} has bound the port. */
