@@ -335,7 +335,7 @@ class ManagementApisTest {
         var commit = commit(
                 42,
                 new OffsetCommitRequestPartition().setPartitionIndex(-1),
-                new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedOffset(-2),
+                new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedOffset(-3),
                 new OffsetCommitRequestPartition().setPartitionIndex(1).setCommittedMetadata("x".repeat(4097)));
         assertEquals(
                 List.of(
