@@ -110,6 +110,7 @@
                     <exclude>META-INF/**</exclude>
                     <exclude>common/**</exclude>
                     <exclude>kafka/**</exclude>
+                    <exclude>org/apache/kafka/shaded/**</exclude>
                     <exclude>**/*.proto</exclude>
                   </excludes>
                 </filter>

@@ -20,9 +20,11 @@ module tidemark.replication {
 
     // For the Kafka listener.
     exports io.tidemark.broker.internal to io.tidemark.kafka;
+    exports io.tidemark.conductor to io.tidemark.kafka;
     exports io.tidemark.controller to io.tidemark.kafka;
-    exports io.tidemark.group to io.tidemark.kafka;
+    exports io.tidemark.fetch to io.tidemark.kafka;
     exports io.tidemark.partition to io.tidemark.kafka;
+    exports io.tidemark.pipeline to io.tidemark.kafka;
     exports io.tidemark.security.internal to io.tidemark.kafka;
     exports io.tidemark.text to io.tidemark.kafka;
     exports io.tidemark.transport to io.tidemark.kafka;

@@ -1,0 +1,63 @@
+package io.tidemark.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Rules whose violation would show only in the shaded jar or on the module path. */
+class ArchitectureTest {
+    private static final JavaClasses MAIN = new ClassFileImporter()
+            .importUrl(KafkaListener.class.getProtectionDomain().getCodeSource().getLocation());
+
+    private static Stream<JavaClass> dependencies() {
+        return MAIN.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .map(dependency -> dependency.getTargetClass().getBaseComponentType());
+    }
+
+    @Test
+    void shouldHaveOnePublicClass() {
+        assertEquals(
+                List.of("KafkaListenerProvider"),
+                MAIN.stream()
+                        .filter(type ->
+                                type.isTopLevelClass() && type.getModifiers().contains(JavaModifier.PUBLIC))
+                        .map(JavaClass::getSimpleName)
+                        .toList());
+    }
+
+    @Test
+    void shouldUseNeitherNettyNorClassesThatLoadEverySchema() {
+        assertEquals(
+                List.of(),
+                dependencies()
+                        .map(JavaClass::getName)
+                        .filter(name ->
+                                name.matches("io.netty.*|org.apache.kafka.*\\.(requests\\..*|ApiKeys|ApiMessageType)"))
+                        .distinct()
+                        .toList());
+    }
+
+    @Test
+    void shouldUseOnlyPackagesThatTheCoreExportsToIt() throws IOException {
+        String module = Files.readString(Path.of("../../replication/src/main/module/module-info.java"));
+        assertEquals(
+                List.of(),
+                dependencies()
+                        .map(JavaClass::getPackageName)
+                        .distinct()
+                        .filter(name -> name.matches("io.tidemark.(?!(kafka|log|log.io|coordination)$).*"))
+                        .filter(name ->
+                                !module.contains(name + ";") && !module.contains(name + " to io.tidemark.kafka;"))
+                        .toList());
+    }
+}
