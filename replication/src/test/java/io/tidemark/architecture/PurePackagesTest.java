@@ -13,13 +13,13 @@ import com.tngtech.archunit.lang.ArchRule;
 
 /** Protocol logic must not use threads, files, sockets or clocks. */
 @AnalyzeClasses(
-        packages = {"io.tidemark.partition", "io.tidemark.controller", "io.tidemark.group"},
+        packages = {"io.tidemark.partition", "io.tidemark.controller", "io.tidemark.group", "io.tidemark.text"},
         importOptions = ImportOption.DoNotIncludeTests.class)
 class PurePackagesTest {
     @ArchTest
     static final ArchRule DECISIONS_DEPEND_ON_DATA_ONLY = classes()
             .that()
-            .resideInAnyPackage("io.tidemark.partition..", "io.tidemark.controller..")
+            .resideInAnyPackage("io.tidemark.partition..", "io.tidemark.controller..", "io.tidemark.text..")
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage(
                             "java.lang..",
@@ -27,13 +27,15 @@ class PurePackagesTest {
                             "org.agrona.collections..",
                             "org.jspecify.annotations..",
                             "io.tidemark.partition..",
-                            "io.tidemark.controller..")
+                            "io.tidemark.controller..",
+                            "io.tidemark.text..")
                     .and(resideOutsideOfPackage("java.util.concurrent..")));
 
     @ArchTest
     static final ArchRule NO_THREADS_OR_CLOCKS = classes()
             .that()
-            .resideInAnyPackage("io.tidemark.partition..", "io.tidemark.controller..", "io.tidemark.group..")
+            .resideInAnyPackage(
+                    "io.tidemark.partition..", "io.tidemark.controller..", "io.tidemark.group..", "io.tidemark.text..")
             .should()
             .onlyDependOnClassesThat(not(belongToAnyOf(Thread.class, System.class, Process.class, Runtime.class)));
 
