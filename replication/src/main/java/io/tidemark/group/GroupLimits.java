@@ -73,10 +73,12 @@ final class GroupLimits {
                         "offset metadata is too long: length="
                                 + offset.metadata().length() + "; use at most " + METADATA_LENGTH_MAX + " characters");
             }
-            if (offset.partition() < 0 || offset.offset() < 0 || !TopicPartition.isValidTopic(offset.topic())) {
+            if (offset.partition() < 0
+                    || offset.offset() < GroupOffset.OFFSET_MIN
+                    || !TopicPartition.isValidTopic(offset.topic())) {
                 return GroupReply.of(
                         ErrorCode.INVALID_REQUEST,
-                        "a commit needs a valid topic name and no negative numbers: topic=" + shorten(offset.topic())
+                        "a commit needs a valid topic name, partition and offset: topic=" + shorten(offset.topic())
                                 + ", partition=" + offset.partition() + ", offset=" + offset.offset());
             }
         }

@@ -12,6 +12,9 @@ import java.util.UUID;
 public record GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
     public static final int METADATA_LENGTH_MAX = 4096;
 
+    /** KafkaJS resets a group by committing -1 or -2. Other readers treat a negative offset as no offset. */
+    public static final long OFFSET_MIN = -2;
+
     /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */
     public static GroupOffset hidden(UUID topicId) {
         return new GroupOffset("", topicId, -1, -1, -1, "");

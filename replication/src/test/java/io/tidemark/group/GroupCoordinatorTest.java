@@ -191,7 +191,7 @@ class GroupCoordinatorTest {
     @Test
     void shouldRejectInvalidValuesAndSkipUnknownRecords() {
         expect(ErrorCode.INVALID_GROUP_ID, new GroupRequest.Describe(""));
-        expect(ErrorCode.INVALID_REQUEST, commit(Membership.NONE, -1));
+        expect(ErrorCode.INVALID_REQUEST, commit(Membership.NONE, -3));
         expect(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, join("", ""));
         expect(ErrorCode.UNKNOWN_MEMBER_ID, join("invented", "", "range"));
         expect(ErrorCode.INVALID_SESSION_TIMEOUT, new GroupRequest.Join("g", "", "", "", 0, 0, "x", List.of()));

@@ -121,7 +121,7 @@ final class OffsetChangeHandler {
             if (metadata.length() > GroupOffset.METADATA_LENGTH_MAX) {
                 return Errors.OFFSET_METADATA_TOO_LARGE;
             }
-            if (offset < 0) {
+            if (offset < GroupOffset.OFFSET_MIN) {
                 return Errors.OFFSET_OUT_OF_RANGE;
             }
             accepted.put(

@@ -84,6 +84,9 @@ final class SampleReader {
     private ClusterSample.Group withLag(GroupReply description, Map<PartitionId, Long> highWatermarks) {
         List<ClusterSample.Offset> offsets = new ArrayList<>();
         for (GroupOffset offset : description.offsets()) {
+            if (offset.offset() < 0) {
+                continue;
+            }
             PartitionId id = idOf(offset);
             Long end = highWatermarks.get(id);
             long lag = end == null ? ClusterSample.UNKNOWN : Math.max(0, end - offset.offset());
