@@ -24,12 +24,14 @@
     <module>replication</module>
     <module>integrations/kafka</module>
     <module>integrations/micrometer</module>
+    <module>integrations/junit</module>
     <module>sim</module>
     <module>sim-tests</module>
     <module>tools</module>
     <module>examples</module>
     <module>jmh</module>
     <module>integration-tests</module>
+    <module>kafka-tests</module>
   </modules>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
