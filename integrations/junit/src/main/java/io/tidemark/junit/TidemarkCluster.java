@@ -108,7 +108,7 @@ public final class TidemarkCluster
             brokers.add(broker);
             broker.start();
         }
-        // Aborting all brokers before any session ends avoids failovers, and their warnings, at the end of a test.
+        // Aborting all brokers before any session ends reduces failover warnings at the end of a test.
         resources.push(() -> running().forEach(Broker::abort));
         if (brokers.size() > 1) {
             waits().awaitMembership();
