@@ -57,7 +57,7 @@ class ListenerLimitsTest {
             stalled.write(new byte[] {0, 0, 0, 100, 0});
             assertTrue(silent.isClosedByBroker());
             assertTrue(stalled.isClosedByBroker());
-            assertTrue(idle.readUntilClosed() > 0);
+            KafkaFixture.await("the idle timeout", idle::isClosedByBroker);
         }
     }
 

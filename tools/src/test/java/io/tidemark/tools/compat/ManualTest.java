@@ -96,8 +96,10 @@ final class ManualTest {
     @Test
     void shouldNameOnlyClassesAndMethodsThatExist() throws IOException {
         Map<String, Path> sources = new HashMap<>();
-        try (Stream<Path> modules = Files.list(ROOT)) {
-            for (Path source : modules.map(module -> module.resolve("src"))
+        try (Stream<Path> modules = Files.list(ROOT);
+                Stream<Path> integrations = Files.list(ROOT.resolve("integrations"))) {
+            for (Path source : Stream.concat(modules, integrations)
+                    .map(module -> module.resolve("src"))
                     .filter(Files::exists)
                     .toList()) {
                 try (Stream<Path> files = Files.walk(source)) {
