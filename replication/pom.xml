@@ -203,6 +203,7 @@
                   <artifact>io.netty:netty-handler</artifact>
                   <includes>
                     <include>io/netty/handler/ssl/**</include>
+                    <include>io/netty/handler/stream/**</include>
                     <include>META-INF/maven/**</include>
                   </includes>
                 </filter>

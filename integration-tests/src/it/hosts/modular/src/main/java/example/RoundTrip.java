@@ -6,11 +6,13 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import java.io.IOException;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Starts a broker for each coordination URI, and produces and consumes one record over TCP. */
+/** Starts a broker for each coordination URI, produces and consumes one record over TCP, and reads its metrics. */
 public final class RoundTrip {
     public static void main(String[] uris) throws IOException {
         for (String uri : uris) {
@@ -27,6 +29,7 @@ public final class RoundTrip {
                 .brokerId(1)
                 .dataDirectory(Files.createTempDirectory("broker"))
                 .coordination(uri)
+                .httpListen("127.0.0.1:0")
                 .build();
         try (var broker = Broker.start(config);
                 var client = Client.connect(broker.address())) {
@@ -39,6 +42,17 @@ public final class RoundTrip {
                 for (var record : consumer.poll(Duration.ofSeconds(60))) {
                     System.out.println("consumed " + new String(record.value(), UTF_8));
                 }
+            }
+            checkMetrics(broker.httpAddress().orElseThrow());
+        }
+    }
+
+    private static void checkMetrics(String address) throws IOException {
+        var url = URI.create("http://" + address + "/metrics").toURL();
+        try (var in = url.openConnection(Proxy.NO_PROXY).getInputStream()) {
+            String text = new String(in.readAllBytes(), UTF_8);
+            if (!text.contains("tidemark_")) {
+                throw new IllegalStateException("no metrics: reply=" + text);
             }
         }
     }
