@@ -36,6 +36,15 @@ class MissingFlagTest {
         assertEquals(0, process.waitFor());
     }
 
+    @Test
+    void shouldReadAPasswordFromAPipeWithoutIt() throws Exception {
+        Process process =
+                start("user", "add", "billing", "--file", root.resolve("users").toString());
+        process.getOutputStream().write("s3cret\n".getBytes(StandardCharsets.UTF_8));
+        assertEquals("added user billing\n", output(process));
+        assertEquals(0, process.waitFor());
+    }
+
     private static void assertFlagNamed(String... args) throws Exception {
         Process process = start(args);
         String output = output(process);

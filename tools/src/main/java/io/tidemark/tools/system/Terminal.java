@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -28,6 +29,8 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, boolean
                 false,
                 StandardCharsets.UTF_8);
         PrintStream err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
-        return new Terminal(new FileInputStream(FileDescriptor.in), out, err, Boolean.getBoolean(INTERACTIVE));
+        // On JDK 17, readAllBytes and readNBytes of an unwrapped FileInputStream seek, which fails on a pipe.
+        InputStream in = new BufferedInputStream(new FileInputStream(FileDescriptor.in));
+        return new Terminal(in, out, err, Boolean.getBoolean(INTERACTIVE));
     }
 }
