@@ -20,6 +20,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -41,6 +42,13 @@ class BrokerCommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
 
     private static final Duration GRACE = Duration.ofSeconds(30);
+
+    private static final String JAAS_KEY = "sasl.jaas.config";
+    private static final Pattern SECRET_KEYS = ConfigKeys.anyOf(
+            "ssl.keystore.password ssl.key.password ssl.truststore.password sasl.password " + JAAS_KEY);
+    private static final Pattern ENV_REFERENCE = Pattern.compile("\\$\\{env:[^}]+}");
+    private static final Pattern JAAS_ENV_PASSWORD =
+            Pattern.compile("\\spassword\\s*=\\s*([\"']?)" + ENV_REFERENCE.pattern() + "\\1[\\s;]");
 
     private final Terminal terminal;
 
@@ -178,6 +186,7 @@ class BrokerCommand implements Callable<Integer> {
     private BrokerConfig brokerConfig() {
         Properties file = TextFiles.properties(config, "--config");
         Properties overrides = overrides();
+        ConfigKeys.read(overrides).forEach(this::rejectLiteralSecret);
         Set<String> given = new TreeSet<>(ConfigKeys.read(file).keySet());
         given.addAll(ConfigKeys.read(overrides).keySet());
         requireSet(given, "--id", "broker.id", "node.id");
@@ -185,6 +194,19 @@ class BrokerCommand implements Callable<Integer> {
         // For a KRaft file, BrokerConfig explains what is missing.
         requireSet(given, "--coordination", "coordination", "zookeeper.connect", "process.roles");
         return BrokerConfig.from(file, overrides);
+    }
+
+    private void rejectLiteralSecret(String key, String value) {
+        boolean isJaas = key.equals(JAAS_KEY);
+        boolean isReference = ENV_REFERENCE.matcher(value).matches()
+                || (isJaas && JAAS_ENV_PASSWORD.matcher(value).find());
+        if (SECRET_KEYS.matcher(key).matches() && !value.isEmpty() && !isReference && spec != null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "other users can read a secret on the command line: key=" + key + "; use "
+                            + (isJaas ? "sasl.username with sasl.password" : key)
+                            + ".file, the value '${env:NAME}' in single quotes, or the --config file");
+        }
     }
 
     private Properties overrides() {

@@ -171,6 +171,35 @@ class CommandErrorsTest {
     }
 
     @Test
+    void shouldRejectLiteralSecretsOnTheCommandLine() {
+        for (String setting : List.of(
+                "ssl.keystore.password=s3cret",
+                "ssl.key.password=s3cret",
+                "ssl.truststore.password=s3cret",
+                " sasl.password =s3cret",
+                "sasl.jaas.config=Module required username=\"${env:U}\" password=\"s3cret\";")) {
+            for (String option : List.of("--set", "--override")) {
+                CommandRun run = CommandRun.of("broker", option, setting);
+                assertEquals(2, run.exitCode(), run.describe());
+                assertTrue(run.err().contains("password.file, the value '${env:NAME}'"), run.describe());
+                assertFalse(run.describe().contains("s3cret"), run.describe());
+            }
+        }
+    }
+
+    @Test
+    void shouldAcceptReferencesToSecretsAndReleasedKeys() {
+        for (String setting : List.of(
+                "sasl.password=${env:PATH}",
+                "sasl.password.file=password",
+                "coordination.password=s3cret",
+                "sasl.jaas.config=Module required username=\"u\" password=\"${env:PATH}\";")) {
+            CommandRun run = CommandRun.of("broker", "--set", setting);
+            assertTrue(run.err().contains("missing setting: specify --id"), run.describe());
+        }
+    }
+
+    @Test
     void shouldShowTheStackTraceOnlyOnRequest() {
         CommandRun run = CommandRun.of(
                 "log", "dump", "--debug", directory.resolve("absent").toString());
