@@ -184,6 +184,9 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
         partition.setLeaderEpoch(state.leaderEpoch());
         if (broker.endpointOf(image, state.leader().broker()) != null) {
             partition.setLeaderId(state.leader().broker()).setErrorCode(Errors.NONE.code());
+        } else if (image.brokers().containsKey(state.leader().broker())) {
+            broker.report(
+                    ConnectionProblem.NO_KAFKA_PORT, "leader=" + state.leader().broker());
         }
         Set<Integer> replicas = new LinkedHashSet<>(state.assignment());
         replicas.addAll(state.adding());

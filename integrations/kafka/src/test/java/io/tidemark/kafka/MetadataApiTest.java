@@ -5,10 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.NewTopic;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
@@ -25,13 +30,22 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Brokers 1 and 2 create topics on demand, 3 does not, and 4 has no Kafka port. Broker 1 is the controller. */
 class MetadataApiTest {
+    private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.tidemark.broker.ConnectionWarnings");
+    private static final ListAppender<ILoggingEvent> WARNINGS = new ListAppender<>();
+
     private static KafkaFixture cluster;
 
     @BeforeAll
     static void start(@TempDir Path root) {
+        WARNINGS.list = new CopyOnWriteArrayList<>();
+        WARNINGS.start();
+        LOGGER.addAppender(WARNINGS);
+        LOGGER.setLevel(Level.WARN);
+        LOGGER.setAdditive(false);
         cluster = KafkaFixture.start(root, 2, config -> config.defaultPartitions(5));
         cluster.add(root, config -> config.autoCreateTopics(false));
         cluster.add(root, config -> config.kafkaPort(-1));
@@ -53,6 +67,9 @@ class MetadataApiTest {
 
     @AfterAll
     static void stop() {
+        LOGGER.detachAppender(WARNINGS);
+        LOGGER.setLevel(null);
+        LOGGER.setAdditive(true);
         cluster.close();
     }
 
@@ -114,6 +131,7 @@ class MetadataApiTest {
             assertEquals(2, partitions.get(0).leaderId());
             assertEquals(List.of(2, 1), partitions.get(0).replicaNodes());
             assertEquals(Errors.LEADER_NOT_AVAILABLE.code(), partitions.get(1).errorCode());
+            assertTrue(WARNINGS.list.toString().contains("set kafka.port on every broker"), WARNINGS.list::toString);
         }
     }
 
