@@ -70,7 +70,11 @@ public final class TidemarkCluster
     private TidemarkCluster(Builder builder) {
         ports = builder.onePerBroker("ports", builder.ports);
         kafkaPorts = builder.onePerBroker("kafkaPorts", builder.kafkaPorts);
-        settings = Map.copyOf(builder.settings);
+        settings = new HashMap<>(builder.settings);
+        if (builder.brokers == 2) {
+            // The brokers' own default would need a third.
+            settings.putIfAbsent("default.replication.factor", "2");
+        }
         topics = List.copyOf(builder.topics);
     }
 

@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,15 @@ class TidemarkClusterTest {
             try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafkaAddresses))) {
                 assertEquals(Set.of("orders"), admin.listTopics().names().get());
             }
+        }
+    }
+
+    @Test
+    void twoBrokersCreateTopicsWithTwoReplicas() throws Exception {
+        try (var cluster = TidemarkCluster.builder().brokers(2).build().start();
+                Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaAddresses()))) {
+            var topic = new org.apache.kafka.clients.admin.NewTopic("orders", Optional.empty(), Optional.empty());
+            assertEquals(2, admin.createTopics(List.of(topic)).replicationFactor("orders").get());
         }
     }
 
