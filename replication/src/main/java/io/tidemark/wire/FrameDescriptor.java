@@ -60,7 +60,7 @@ public final class FrameDescriptor {
         if (frameLength < Integer.BYTES + HEADER_LENGTH_MIN || frameLength > frameLengthMax) {
             throw new WireFormatException("frame length out of range: frameLength=" + frameLength + ", allowed="
                     + (Integer.BYTES + HEADER_LENGTH_MIN) + ".." + frameLengthMax
-                    + "; the peer uses another protocol or sent an oversized frame");
+                    + "; the peer uses another protocol or sent an oversized frame; Kafka clients need kafka.port");
         }
     }
 

@@ -115,7 +115,7 @@ class FrameAssemblerTest {
         WireFormatException whole = assertThrows(WireFormatException.class, () -> assembler.onBytes(stream, 0, 4));
         assertEquals(
                 "frame length out of range: frameLength=65537, allowed=12..65536; the peer uses "
-                        + "another protocol or sent an oversized frame",
+                        + "another protocol or sent an oversized frame; Kafka clients need kafka.port",
                 whole.getMessage());
     }
 

@@ -62,7 +62,7 @@ final class PemFile {
                 default -> {
                     if (block.group(1).endsWith("PRIVATE KEY")) {
                         throw new GeneralSecurityException("the private key is not PKCS #8: block=" + block.group(1)
-                                + "; convert it with openssl pkcs8 -topk8");
+                                + "; convert it with openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
                     }
                 }
             }
