@@ -58,7 +58,11 @@ class TidemarkClusterTest {
         try (var cluster = TidemarkCluster.builder().brokers(2).build().start();
                 Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaAddresses()))) {
             var topic = new org.apache.kafka.clients.admin.NewTopic("orders", Optional.empty(), Optional.empty());
-            assertEquals(2, admin.createTopics(List.of(topic)).replicationFactor("orders").get());
+            assertEquals(
+                    2,
+                    admin.createTopics(List.of(topic))
+                            .replicationFactor("orders")
+                            .get());
         }
     }
 

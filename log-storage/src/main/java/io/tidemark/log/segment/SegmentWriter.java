@@ -53,7 +53,15 @@ public final class SegmentWriter {
     /** Hysteresis, so that a few batches of another size do not change how pages are prepared. */
     private static final int BALANCE_MAX = 256 * 1024;
 
-    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 * 1024).asReadOnlyBuffer();
+    /** Bytes of zeros per write. The kernel caches an aligned write as one unit, which an fsync writes whole. */
+    private static final int STEP = 64 * 1024;
+    /** The step for a writer that is faster than preallocation. It takes about half the CPU time per byte. */
+    private static final int LARGE_STEP = 256 * 1024;
+
+    private static final int LARGE_STEP_STALLS_MIN = 8;
+
+    private static final ByteBuffer ZEROS =
+            ByteBuffer.allocateDirect(LARGE_STEP).asReadOnlyBuffer();
 
     /** Guarded by this. */
     private final ByteBuffer zeros = ZEROS.duplicate();
@@ -201,10 +209,10 @@ public final class SegmentWriter {
 
     /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
+        final int step = stalls >= LARGE_STEP_STALLS_MIN && !settings.isGathering() ? LARGE_STEP : STEP;
         int at = allocated;
         while (at < to) {
-            // Aligned writes let the kernel cache each step as one unit, which takes fewer faults.
-            final int end = at + Math.min(zeros.capacity() - at % zeros.capacity(), to - at);
+            final int end = at + Math.min(step - at % step, to - at);
             file.write(zeros.clear().limit(end - at), at);
             if (isStoring && !settings.isGathering()) {
                 for (long page = at; page < end; page = roundedUp(page + 1)) {
