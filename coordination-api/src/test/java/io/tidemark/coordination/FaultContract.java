@@ -113,7 +113,7 @@ interface FaultContract extends ContractCase {
         watch.close();
     }
 
-    // Case 41: restarts under traffic. No watch dies, no acknowledged key is lost, and no thread is left in the end.
+    // Case 41: restarts under traffic. No watch fails, no acknowledged key is lost, and no thread leaks.
     @Test
     @Timeout(600)
     default void shouldKeepWatchesAliveOverManyRestarts() {

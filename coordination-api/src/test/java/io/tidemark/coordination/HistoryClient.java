@@ -16,7 +16,7 @@ final class HistoryClient {
     private final History history;
     private final SplittableRandom random;
     private final String name;
-    /** What this client has seen last of each key, which may be stale. */
+    /** The last entry that this client saw for each key, which may be stale. */
     private final Map<Key, Version> seen = new HashMap<>();
 
     private int values;

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A service of three real servers, each in a process of its own, and clients that know them through proxies: what the
- * ensembles of all back ends have in common. Not thread-safe.
+ * The base class for ensembles of three real servers, each in its own process, which clients reach through proxies. Not
+ * thread-safe.
  */
 public abstract class ServiceEnsemble<M extends ServiceMember> implements EnsembleFixture {
     private final String scheme;

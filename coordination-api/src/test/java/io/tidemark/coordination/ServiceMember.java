@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real server in a process of its own, alone or a member of a {@link ServiceEnsemble}: what the servers of all back
- * ends have in common. Killed and started again, it keeps its ports and its data. Not thread-safe.
+ * The base class for a real server in its own process, alone or in a {@link ServiceEnsemble}. It keeps its ports and
+ * data across a kill and restart. Not thread-safe.
  */
 public abstract class ServiceMember implements AutoCloseable {
     private @Nullable ServiceProcess process;
@@ -90,7 +90,7 @@ public abstract class ServiceMember implements AutoCloseable {
         return running;
     }
 
-    /** What the process has written. */
+    /** Returns the output of the process. */
     protected final String logText() {
         ServiceProcess last = process;
         return last == null ? "none" : last.logText();

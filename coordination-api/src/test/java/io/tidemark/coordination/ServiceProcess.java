@@ -83,7 +83,7 @@ public final class ServiceProcess implements AutoCloseable {
         return running != null && running.isAlive();
     }
 
-    /** What the process has written. */
+    /** Returns the output of the process. */
     public String logText() {
         try {
             return Files.readString(log);

@@ -78,7 +78,7 @@ interface WatchContract extends ContractCase {
         await(view, Map.of());
     }
 
-    // Case 35 and 37: the view equals the store in the end, whatever was written in which order.
+    // Case 35 and 37: the view converges to the store, for any order of writes.
     @Test
     default void shouldEqualTheStoreAfterRandomLoad() {
         long seed = Long.getLong("tidemark.seed", System.nanoTime());
@@ -145,7 +145,7 @@ interface WatchContract extends ContractCase {
         await(view, Map.of("/w/updated", "2", "/w/recreated", "2", "/w/same", "1", "/w/new", "2"));
         assertTrue(view.snapshots() >= 2, "a gap ends with a snapshot");
         assertTrue(view.entries().stream().anyMatch(entry -> entry.version().equals(again)));
-        // The watch goes on after the gap.
+        // The watch continues after the gap.
         createKey(writer, "/w/later", "3");
         until(() -> "a later change: " + view.values(), () -> view.values().containsKey("/w/later"));
     }

@@ -188,7 +188,7 @@ class CompressionTest {
     // The limit that leader and reader share: 64 MiB, whatever the size of the batch.
     @Test
     void shouldRejectABombAsLeaderAndAsReader() {
-        // What stands in front of the value and behind it takes 13 bytes.
+        // The record's fields before and after the value take 13 bytes.
         final byte[] most = new byte[Compression.DECOMPRESSED_BYTES_MAX - 13];
         final BatchBuilder builder = new BatchBuilder(most.length + 1000).compression(Compression.ZSTD);
         builder.append(1, null, most);

@@ -39,7 +39,7 @@ final class CrashCheck {
 
     private CrashCheck() {}
 
-    /** Recovers an image, compares it with what was promised, goes on, and looks again. */
+    /** Recovers an image, checks its durability guarantees, appends to it, and checks again. */
     static void check(CrashScript script, Image image) throws IOException {
         final String what = image.what() + ", directory=" + image.directory();
         final List<String> first;
@@ -147,7 +147,7 @@ final class CrashCheck {
         for (int i = 0; i < lines.size(); i++) {
             if (CrashScript.epochOf(lines.get(i)) <= epoch) {
                 known = CrashScript.epochOf(lines.get(i));
-                // An epoch ends where the next one begins, in front of which there may be a gap.
+                // An epoch ends where the next one begins, which may be after a gap.
                 end = i + 1 < lines.size() ? CrashScript.offsetOf(lines.get(i + 1)) : log.logEndOffset();
             }
         }

@@ -26,7 +26,7 @@ final class CrashScript {
     /** Its topic. */
     static final UUID TOPIC = new UUID(7, 9);
 
-    /** What is done. */
+    /** The steps of the script. */
     @FunctionalInterface
     interface Steps {
         void run(CrashScript script);
@@ -35,11 +35,11 @@ final class CrashScript {
     final Path directory;
     final FileSystem fileSystem;
     final LogConfig config;
-    /** What the log holds, line by line. */
+    /** The expected content of the log, line by line. */
     List<String> lines = new ArrayList<>();
     /** The flushed records. */
     List<String> flushed = new ArrayList<>();
-    /** What is being appended. */
+    /** The records being appended. */
     List<String> inFlight = List.of();
     /** The minimum that a truncation in progress keeps; null if there is none. */
     @Nullable

@@ -16,10 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 
 /**
- * Stops a script at each of its steps, a changing call of the file system, and recovers what that leaves: what the next
- * process finds, the least and some subsets that a power failure keeps. The recovery of one of them, and at some steps
- * that of the first, is stopped again, at some of its steps or at each. Every step is walked on a disk of its own, in
- * memory, so that several are walked at once, and depends on the seed and its number only.
+ * Crashes a script at each modifying file system call and recovers the resulting images: that of a process crash, and
+ * the smallest and some random ones of a power failure. Some recoveries are themselves crashed, at some or all of their
+ * steps. Each step has its own in-memory disk, so steps run in parallel, and depends only on the seed and its number.
  */
 final class CrashWalk {
     /** Steps of the script that were walked, and its end. */

@@ -70,7 +70,7 @@ class DurabilityTest {
     // Both ways give the same log: visible at once, found by every offset, over rolls, truncations and restarts.
     @ParameterizedTest
     @EnumSource
-    void shouldGiveTheSameLogByEitherWay(LogDurability durability) {
+    void shouldWriteTheSameLogOnEitherPath(LogDurability durability) {
         final LogConfig config = small(durability).build();
         try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
@@ -177,7 +177,7 @@ class DurabilityTest {
                 assertEquals(lines(0, 4), records(log, 0));
                 assertEquals(4, log.logEndOffset());
                 log.close();
-                // In the same process, after a recovery, it goes on.
+                // After a recovery in the same process, the log is usable again.
                 final Log again = store.openLog(ORDERS, TOPIC, config);
                 assertEquals(lines(0, 4), records(again, 0));
                 assertEquals(4, append(again, 0, value(4)));
@@ -211,7 +211,7 @@ class DurabilityTest {
     // ST-07: one write fails halfway while other threads wait to append. All waiting and later appends are rejected;
     // readers see only the earlier valid data.
     @Test
-    void shouldRejectAllWhoWaitWhileAWriteFails() throws InterruptedException {
+    void shouldFailAllWaitingCallsWhenAWriteFails() throws InterruptedException {
         final AtomicBoolean isStalling = new AtomicBoolean();
         final StalledFileSystem stalled = new StalledFileSystem(
                 fileSystem,

@@ -184,7 +184,7 @@ class FaultTest {
             assertThrows(StorageException.class, () -> log.startEpoch(4));
             assertThrows(StorageException.class, () -> TestBatches.append(log, 0, "b"));
             assertEquals(0, log.flushedOffset());
-            // What was stored can still be read.
+            // Stored records remain readable.
             assertEquals(List.of("0@0=a"), TestBatches.records(log, 0));
         }
         try (LogStore store = CrashScript.open(directory.resolve("data"), fileSystem)) {
@@ -358,7 +358,7 @@ class FaultTest {
         }
     }
 
-    // Readers of a failing disk get an exception that names the file, and the log goes on.
+    // Readers of a failing disk get an exception that names the file, and the log stays usable.
     @Test
     void shouldReportWhatCannotBeRead() throws IOException {
         final FaultyFileSystem fileSystem = new FaultyFileSystem(seed);

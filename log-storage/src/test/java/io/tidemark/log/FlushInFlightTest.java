@@ -38,12 +38,12 @@ class FlushInFlightTest {
     Path root;
 
     private final TestTime time = new TestTime();
-    /** Runs when as many calls of the flushing thread were made; -1 for never. */
+    /** The number of calls by the flushing thread after which the action runs; -1 for never. */
     private int callsLeft = -1;
 
     private Runnable meanwhile = () -> {};
 
-    /** What the other thread does. */
+    /** The action of the other thread. */
     private enum Other {
         ROLL,
         TRUNCATE,
@@ -51,7 +51,7 @@ class FlushInFlightTest {
         DELETE
     }
 
-    /** Passes calls on, and does something in front of one of those that this thread makes. */
+    /** Delegates calls, and runs an action before one of this thread's calls. */
     private <T> T hooked(Class<T> type, T target) {
         final Thread flushing = Thread.currentThread();
         return type.cast(Proxy.newProxyInstance(

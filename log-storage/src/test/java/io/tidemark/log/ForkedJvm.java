@@ -89,7 +89,7 @@ final class ForkedJvm implements AutoCloseable {
         assertTrue(process.waitFor(DEADLINE_S, TimeUnit.SECONDS));
     }
 
-    /** What it wrote so far. */
+    /** Returns the output so far. */
     String output() {
         return read.toString();
     }

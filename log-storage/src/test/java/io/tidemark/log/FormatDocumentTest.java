@@ -69,7 +69,7 @@ class FormatDocumentTest {
         }
     }
 
-    /** What {@link FormatReader} shows of the records that a log holds. */
+    /** Returns the records of a log in the format of {@link FormatReader}. */
     static List<String> linesOf(Log log) {
         final List<String> lines = new ArrayList<>();
         log.forEachBatch(log.logStartOffset(), Long.MAX_VALUE, batch -> addLines(batch, log.logStartOffset(), lines));

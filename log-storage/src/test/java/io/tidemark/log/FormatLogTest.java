@@ -38,7 +38,7 @@ class FormatLogTest {
     private static final String NAME = CrashScript.PARTITION.toString();
     private static final int CORRUPTIONS = 400;
 
-    /** What may be wrong with one segment, or behind it. */
+    /** Defects in or after one segment. */
     private enum Corruption {
         BYTE_CHANGED,
         CUT,

@@ -266,7 +266,7 @@ final class FormatReader {
         require(bytes.getInt(36) == crcOf(bytes.array(), 0, 36), "checksum");
     }
 
-    /** What a snapshot tells, a line for each batch of a producer. The batch in front of its offset must prove it. */
+    /** Returns a line for each producer batch in a snapshot. The batch before its offset must match it. */
     static List<String> producers(Path snapshot, List<Batch> batches) throws IOException {
         final long offset = Long.parseLong(snapshot.getFileName().toString().substring(0, 20));
         final ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(snapshot));

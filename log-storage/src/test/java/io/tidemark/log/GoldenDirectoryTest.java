@@ -197,7 +197,7 @@ class GoldenDirectoryTest {
         }
     }
 
-    // What is written today is what was written once, to the byte, as far as no library compresses it.
+    // Newly written files equal the golden files byte for byte, except where a library compresses them.
     @Test
     void shouldStillWriteTheSameBytes() throws IOException {
         writeOurs(directory.resolve("plain"), Compression.NONE, Compression.NONE, Compression.NONE);

@@ -156,7 +156,7 @@ class KafkaDirectoryTest {
             for (int i = 0; i < actual.size(); i++) {
                 final byte[] bytes = Files.readAllBytes(actual.get(i));
                 final byte[] theirs = Files.readAllBytes(expected.get(i));
-                // The index of a segment that Kafka goes on with is preallocated.
+                // The index of Kafka's active segment is preallocated.
                 final int length = i == actual.size() - 1 ? bytes.length : theirs.length;
                 assertArrayEquals(
                         Arrays.copyOf(theirs, length), bytes, actual.get(i).toString());
@@ -177,7 +177,7 @@ class KafkaDirectoryTest {
         }
     }
 
-    // What Kafka wrote, with the time of the producer and of the append: records, offsets by time, and appending to it.
+    // Logs from Kafka, with create time and append time: reading records, offsets by time, and appending.
     @Test
     void shouldReadEveryKindOfBatchThatKafkaWrote() throws Exception {
         for (final String type : List.of("CreateTime", "LogAppendTime")) {

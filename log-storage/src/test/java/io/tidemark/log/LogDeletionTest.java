@@ -225,9 +225,9 @@ class LogDeletionTest {
         }
     }
 
-    // ST-28: names with dots, hyphens and endings of ours, and names of the greatest length, are deleted with a crash
-    // of the process or of the machine at each step, found again as what they are, and are gone in the end; a log of
-    // almost the same name is not touched.
+    // ST-28: logs whose names have dots, hyphens, our suffixes or the maximum length are deleted with a process or
+    // machine crash at each step. Recovery identifies them and completes the deletion. A log with a similar name is not
+    // touched.
     @Test
     void shouldDeleteLogsOfAnyNameThroughACrashAtEachStep() throws IOException {
         int points = 0;

@@ -275,7 +275,7 @@ class LogRetentionTest {
         }
     }
 
-    // ST-36, D-02: what says where a log begins is believed with its checksum only.
+    // ST-36, D-02: a log start checkpoint is trusted only with a valid checksum.
     @Test
     void shouldNotTrustACorruptLogStart() throws IOException {
         try (LogStore store = open()) {
@@ -603,8 +603,8 @@ class LogRetentionTest {
         }
     }
 
-    // ST-32: a crash at any step of a deletion leaves one range that ends where the log ended, and a second look goes
-    // on.
+    // ST-32: a crash at any step of a deletion leaves one range with the same log end, and the next retention check
+    // completes the deletion.
     @Test
     void shouldSurviveACrashAtEveryStepOfADeletion() throws IOException {
         for (int step = 1; ; step++) {

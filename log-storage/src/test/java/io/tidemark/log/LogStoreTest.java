@@ -196,7 +196,7 @@ class LogStoreTest {
         }
     }
 
-    // RP-16: where the log ends, its high watermark ends; what is appended later is not committed because of it.
+    // RP-16: the high watermark is capped at the log end, so it does not commit later appends.
     @Test
     void shouldCheckpointNoHighWatermarkBeyondTheLogEnd() {
         try (LogStore store = open()) {

@@ -83,7 +83,7 @@ class LogTailTest {
         }
     }
 
-    // Headers, times and a codec need no more than a builder; what is read has them, as copies and in place.
+    // A builder suffices for headers, timestamps and a codec. Both copying and in-place reads return them.
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldReadBackWhatABuilderHeld(Compression compression) {
@@ -210,7 +210,7 @@ class LogTailTest {
         }
     }
 
-    // The handler sees records in place; what it did not take is there at the next call; batches of many are walked.
+    // The handler sees records in place, also within large batches. The next call delivers the remaining ones.
     @Test
     void shouldHandRecordsToAHandler() throws InterruptedException {
         try (Log log = Log.open(directory, LogConfig.defaults())) {
@@ -230,8 +230,7 @@ class LogTailTest {
         }
     }
 
-    // ST-40 (c): whatever happens to the segments, a tail goes on with the next record, or is told where the log
-    // begins.
+    // ST-40 (c): whatever happens to the segments, a tail continues with the next record or reports the log start.
     @Test
     void shouldContinueOverRollsTruncationsAndDeletions() throws InterruptedException {
         final LogConfig config =
@@ -286,7 +285,7 @@ class LogTailTest {
         }
     }
 
-    // ST-40 (b): the process dies at each step of the making of a segment; the tail of the next one goes on.
+    // ST-40 (b): the process crashes at each step of creating a segment; a tail in the next process continues.
     @Test
     void shouldContinueAfterACrashWhileASegmentWasMade() throws Exception {
         final LogConfig config =
@@ -328,7 +327,7 @@ class LogTailTest {
         }
     }
 
-    // ST-40 (d): the next segment is late; the tail waits for it and then goes on.
+    // ST-40 (d): the next segment is late; the tail waits for it and continues.
     @Test
     void shouldWaitForASegmentThatIsLate() throws InterruptedException {
         final LogConfig config =
@@ -366,7 +365,7 @@ class LogTailTest {
 
     // A mark of a transaction wakes a reader and is no record for it: it waits on, until a record comes or time is up.
     @Test
-    void shouldWaitOnWhenWhatCameIsNoRecord() throws InterruptedException {
+    void shouldKeepWaitingWhenNoRecordArrived() throws InterruptedException {
         final ArrayDeque<Runnable> steps = new ArrayDeque<>();
         final TestTime time = new TestTime();
         // Each look at the clock lets the next step happen, so the reader has looked at what the step before appended.
@@ -425,9 +424,9 @@ class LogTailTest {
         }
     }
 
-    // What was read ahead of the caller is not given out after it was truncated or deleted.
+    // Records that were read ahead are not returned after they were truncated or deleted.
     @Test
-    void shouldNotGiveOutWhatIsGoneSinceItWasRead() throws InterruptedException {
+    void shouldNotReturnRecordsRemovedSinceTheyWereRead() throws InterruptedException {
         try (Log log = Log.open(directory);
                 LogTail tail = log.tail(0);
                 LogTail behind = log.tail(0)) {
@@ -450,7 +449,7 @@ class LogTailTest {
         }
     }
 
-    // Between two calls other readers take the only mapping that the store may keep: each goes on where it was.
+    // Between two calls, other readers evict the store's only mapping. Each reader resumes at its position.
     @ParameterizedTest
     @EnumSource(
             value = Compression.class,

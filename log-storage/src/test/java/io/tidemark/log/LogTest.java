@@ -152,7 +152,7 @@ class LogTest {
         }
     }
 
-    // D-10: the log begins within a batch, which is truncated: what was deleted has no place in the log any more.
+    // D-10: the log starts inside a batch, which is truncated. The deleted records do not return.
     @Test
     void shouldNotEndBeforeItsStart() {
         try (Log log = Log.open(directory, SMALL)) {
@@ -273,7 +273,7 @@ class LogTest {
         }
     }
 
-    // What a follower must not take.
+    // Batches that a follower must reject.
     @Test
     void shouldRejectReplicatedBatchesThatDoNotContinueTheLog() {
         try (Log log = Log.open(directory, LogConfig.defaults())) {

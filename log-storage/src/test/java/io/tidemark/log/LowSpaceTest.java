@@ -51,7 +51,7 @@ class LowSpaceTest {
         throw new AssertionError("no append was refused");
     }
 
-    // The reserve is not touched; the error says how much there is; reads, flushes and deletions go on; appends resume
+    // The reserve stays free and the error gives the free space. Reads, flushes and deletions continue. Appends resume
     // without a gap once there is space, with no operator action.
     @Test
     void shouldRejectAppendsBeforeTheDiskIsFullAndRecoverByItself() {
@@ -72,7 +72,7 @@ class LowSpaceTest {
             store.maintain();
             assertEquals(end, log.flushedOffset());
             assertEquals(3, log.deleteRecordsBefore(3));
-            // Not enough to go on for more than a moment: no flicker.
+            // Appends do not resume for space that would last only a moment.
             fileSystem.usableBytes(RESERVE + RESERVE / 8);
             assertThrows(DiskFullException.class, () -> append(log, 0, "x".repeat(60_000)));
             fileSystem.usableBytes(10 * RESERVE);

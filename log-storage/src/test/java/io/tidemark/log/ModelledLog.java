@@ -230,7 +230,7 @@ final class ModelledLog implements AutoCloseable {
         return lines;
     }
 
-    /** Where an epoch ends. One without records may have begun in front of a gap, or at the end of the log. */
+    /** Checks the end of an epoch. One without records may have begun before a gap, or at the end of the log. */
     void lookUp(int asked) {
         final int which = asked % (epoch + 2);
         int known = Log.NO_EPOCH;

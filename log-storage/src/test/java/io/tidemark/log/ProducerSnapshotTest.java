@@ -176,7 +176,7 @@ class ProducerSnapshotTest {
     // D-02, ST-13: each snapshot missing, empty, short, long, zeroed, flipped anywhere, older, or that of another
     // offset.
     @Test
-    void shouldKnowTheSameWhateverTheFilesContain() throws Exception {
+    void shouldRebuildTheSameStateWhateverTheFilesContain() throws Exception {
         fill(40);
         close();
         final List<Path> files = snapshots();

@@ -75,7 +75,7 @@ final class RealDiskMain {
         require(next[0] == log.logEndOffset(), "end=" + log.logEndOffset() + ", read to=" + next[0]);
     }
 
-    // ST-16: appends until there is no space, reads, frees some, goes on.
+    // ST-16: appends until the disk is full, reads, frees some space and appends again.
     private static void fillDisk(Path directory) throws IOException {
         final LogConfig config = LogConfig.builder()
                 .segmentBytes(1 << 20)
@@ -122,7 +122,7 @@ final class RealDiskMain {
         log.close();
     }
 
-    // ST-16: the system allows no file of the size of a segment; logs of smaller ones go on.
+    // ST-16: the file size limit is below the segment size; logs with smaller segments keep working.
     private static void limitFiles(Path directory) {
         final LogConfig small =
                 LogConfig.builder().segmentBytes(1 << 18).batchBytesMax(1 << 16).build();
@@ -340,7 +340,7 @@ final class RealDiskMain {
                 System.out.println(who + " got: " + e.getMessage());
                 return e;
             } catch (final InternalError late) {
-                // The JVM may tell of a fault when the call that met it is over; the next call meets it too.
+                // The JVM may report a fault after the call that caused it has returned; the next call faults too.
                 System.out.println(who + " got late: " + late);
             }
         }

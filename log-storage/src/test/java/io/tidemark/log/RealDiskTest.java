@@ -24,7 +24,7 @@ class RealDiskTest {
 
     private final long seed = Long.getLong(SEED, 20_261_201L);
 
-    // What is tested is the page cache; a disk behind it would only take time.
+    // This tests the page cache, so a real disk would only add time.
     @TempDir(factory = MemoryDisk.class)
     Path root;
 

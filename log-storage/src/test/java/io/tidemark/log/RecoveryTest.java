@@ -193,7 +193,7 @@ class RecoveryTest {
     // D-04: a process crash cannot tear a batch that precedes others, so this is corruption even if it was never
     // flushed.
     @Test
-    void shouldReportCorruptionInFrontOfWhatAKilledProcessStored() throws IOException {
+    void shouldReportCorruptionBeforeTheRecordsOfAKilledProcess() throws IOException {
         final Path copy = killed(300);
         final Path first = copy.resolve("log-0").resolve(FIRST + ".log");
         overwrite(first, 1000, new byte[] {1, 2, 3});
@@ -315,8 +315,8 @@ class RecoveryTest {
                 copy(live, copy);
                 corruption(copy.resolve("log-0").resolve(file.getFileName()), corruption, derived.get(1));
                 try (Log log = Log.open(copy, SMALL)) {
-                    assertEquals(expected(0, 300), records(log, 0), file + " damage " + corruption);
-                    assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " damage " + corruption);
+                    assertEquals(expected(0, 300), records(log, 0), file + " corruption " + corruption);
+                    assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " corruption " + corruption);
                     try (LogSlice slice = new LogSlice()) {
                         for (int i = 0; i < 300; i++) {
                             assertTrue(log.read(i, 1, Long.MAX_VALUE, slice));

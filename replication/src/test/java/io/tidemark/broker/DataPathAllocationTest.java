@@ -25,7 +25,7 @@ class DataPathAllocationTest {
     private static final int WARM_UP = 150_000;
     private static final int RECORDS = 300_000;
     private static final int IN_FLIGHT = 10_000;
-    /** An object for each record would be 16 bytes at least; what is left is Netty's, for each read and write. */
+    /** An object per record would take at least 16 bytes. The remainder is Netty's, per read and write. */
     private static final double BYTES_MAX = 8;
 
     private static final int WARM_UP_ROUNDS = 10_000;
@@ -36,7 +36,7 @@ class DataPathAllocationTest {
     @TempDir
     Path root;
 
-    // R=3, acks ALL: no object is made for a record, neither at the leader nor at a follower.
+    // R=3, acks ALL: neither the leader nor a follower allocates an object per record.
     @Test
     void shouldAllocateNothingForARecord() {
         try (Cluster cluster = new Cluster(root)) {

@@ -40,7 +40,7 @@ class FailoverTest {
         ALL
     }
 
-    // Every record is acknowledged in the end, and is there exactly once, in the order in which it was sent.
+    // Every record is eventually acknowledged, and is stored exactly once and in send order.
     @ParameterizedTest
     @EnumSource
     void shouldLoseRepeatAndReorderNothingWhenBrokersDie(Victim victim)

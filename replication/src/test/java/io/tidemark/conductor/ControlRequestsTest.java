@@ -185,7 +185,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldTellWhereALogEndsWhenAsked() {
+    void shouldReportTheLogEndOnRequest() {
         assertEquals(0, updateStates(5).logEnds().count());
         logEnd = new LogEnd(3, 33);
 
@@ -211,7 +211,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Test
-    void shouldTellCountersAndIncarnation() {
+    void shouldReportCountersAndIncarnation() {
         writer.describeBrokerRequest().correlationId(9);
         requests.handle(CONNECTION, DescribeBrokerRequestEncoder.TEMPLATE_ID, writer.copy());
 

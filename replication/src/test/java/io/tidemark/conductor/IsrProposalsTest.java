@@ -78,7 +78,7 @@ class IsrProposalsTest implements IsrProposals.Events {
     }
 
     @Test
-    void shouldWriteTheProposalAndSaySo() {
+    void shouldWriteTheProposalAndReportIt() {
         PartitionState from = given(ONE, TWO, THREE);
         PartitionState shrunk = from.withIsr(List.of(ONE, TWO), List.of());
 
@@ -86,7 +86,7 @@ class IsrProposalsTest implements IsrProposals.Events {
 
         assertEquals(List.of(new Decision(P0, shrunk, IsrOutcome.COMMITTED, shrunk)), decisions);
         assertEquals(shrunk, Records.stored(cluster));
-        // The next proposal is made from the record that was written.
+        // The next proposal is based on the partition state that was written.
         PartitionState grown = shrunk.withIsr(List.of(ONE, TWO, THREE), List.of());
         propose(grown);
         assertEquals(grown, Records.stored(cluster));

@@ -263,7 +263,7 @@ class ControllerCoreTest {
 
     // CP-16: of two requests for one name, the second gets Busy and then Exists.
     @Test
-    void shouldTellLoserThatTopicExists() {
+    void shouldReportToTheLoserThatTheTopicExists() {
         start(all());
         core.admin(1, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
         core.admin(2, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
@@ -480,7 +480,7 @@ class ControllerCoreTest {
         assertEquals(new Replica(4, 40), out.lastState().leader());
     }
 
-    // C-02: a new controller finds the target in the record, and goes on.
+    // C-02: a new controller finds the target in the partition state and continues.
     @Test
     void shouldFinishTheReassignmentOfAPredecessor() {
         PartitionState ready = LED_BY_A.withReplicas(List.of(1, 2, 3), List.of(2, 3), A);

@@ -144,7 +144,7 @@ class PartitionReassignmentTest {
         assertEquals(next, started(half, 1, 2, 3));
     }
 
-    // The leader died and an added replica leads: the cancel gives it back to one of the old ones.
+    // The leader died and an added replica leads: the cancel returns leadership to an original replica.
     @Test
     void shouldMoveLeadershipBackWhenCancelled() {
         PartitionState led = inSync(started(WHOLE, 4, 5, 6), A, B, C, D).withLeader(D, List.of(B, C, D), List.of());

@@ -50,7 +50,7 @@ class UncleanElectionTest {
 
     // I-17: the only ISR member fails. After 10 s broker 2 leads and a loss is declared.
     @Test
-    void shouldElectWhoMayLackRecordsWhenTheWaitIsOver() {
+    void shouldElectAnIncompleteReplicaAfterTheWait() {
         start(RATHER, ALONE, broker(1, 10, 10), broker(2, 20, 20), broker(3, 30, 30));
         core.onBrokers(brokers(broker(2, 20, 20), broker(3, 30, 30)));
         core.tick(SECOND_NS);

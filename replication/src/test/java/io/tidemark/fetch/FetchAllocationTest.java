@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("c2")
 class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     private static final int ROUNDS = 50_000;
-    /** Any object is 16 bytes at least; what is left are the log's indexes, which grow now and then. */
+    /** Any object takes at least 16 bytes. The remainder is the occasional growth of the log's indexes. */
     private static final double BYTES_MAX = 8;
 
     private static final int FOLLOWER = 2;

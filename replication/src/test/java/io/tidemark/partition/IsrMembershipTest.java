@@ -141,7 +141,7 @@ class IsrMembershipTest {
 
     // Below min ISR the high watermark stops, so a failed follower's last fetch would otherwise always qualify it.
     @Test
-    void shouldNotLetASilentFollowerComeBackByWhatItFetchedBeforeItLeft() {
+    void shouldNotReadmitASilentFollowerOnAnEarlierFetch() {
         begin(List.of(B, A), List.of(), 10, 10);
         fetch(A, 10, 1);
         leader.onLogEnd(11, 0, 2);

@@ -213,7 +213,7 @@ class LeaderSafetyTest {
             if (leader.onFollowerFetch(broker, process.incarnation(), 3, offset, now) == FetchCheck.OK) {
                 fetched.merge(process, offset, Math::max);
             }
-            // What the leader does within the call may count the fetch already.
+            // The leader may already count the fetch during the call.
             fetched.merge(process, offset, Math::max);
         }
 

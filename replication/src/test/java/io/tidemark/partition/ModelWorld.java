@@ -452,11 +452,11 @@ final class ModelWorld {
             stored = next;
             write.isStored = true;
         }
-        // What it was made from matters no more.
+        // The state that it was based on no longer matters.
         write.seen = List.of();
     }
 
-    /** A write that was just asked for is made from what is registered now, whenever it arrives. */
+    /** A write is based on the registrations at the time of its request, whenever it arrives. */
     private void send(Node node) {
         Write write = node.write;
         if (write != null && write.seen == null) {

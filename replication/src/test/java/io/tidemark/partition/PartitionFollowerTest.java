@@ -45,7 +45,7 @@ class PartitionFollowerTest {
         assertTrue(rounds <= 3, "rounds=" + rounds);
     }
 
-    // RP-02: what 500 random histories of elections, lost tails and half-copied logs leave behind.
+    // RP-02: checks the logs after 500 random histories of elections, lost tails and partly copied logs.
     @Test
     void shouldBecomePrefixOfLeaderForRandomHistories() {
         int[] cut = new int[1];
@@ -155,7 +155,7 @@ class PartitionFollowerTest {
         assertEquals(300, follower.onLeaderHighWatermark(-1, 200));
     }
 
-    // A stale leader's lower watermark takes nothing back: what was known to be committed stays committed.
+    // A stale leader's lower high watermark is ignored: committed records stay committed.
     @Test
     void shouldNotLowerWatermark() {
         follower.begin(state(2), 0, 100, 80);

@@ -57,7 +57,7 @@ final class FakeNetwork implements TransportFactory {
         Sent onFrame(Sent sent);
     }
 
-    /** What is in a buffer after its frame was handled. */
+    /** The filler of a buffer whose frame has been handled. */
     private static final byte REUSED = (byte) 0xdd;
 
     private final Map<Integer, FakeTransport> listeners = new HashMap<>();
@@ -346,7 +346,7 @@ final class FakeNetwork implements TransportFactory {
 
         private void lost(@Nullable Throwable cause) {
             if (open) {
-                // What came before the end is still read.
+                // Frames that arrived before the close are still read.
                 read();
             }
             if (open) {

@@ -21,9 +21,9 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.III_Result;
 
 /**
- * ST-14: two readers and the appender are the first to ask for the index of a segment. There is one index for all of
- * them, so that what the appender adds is in it. The outcome says whether each reader saw the new entry, and whether
- * all had the same index with all entries in the end.
+ * ST-14: two readers and the appender race to load the index of a segment. They must share one index, so that it has
+ * the appender's entries. The outcome says whether each reader saw the new entry, and whether all ended with the same
+ * complete index.
  */
 @JCStressTest
 @Outcome(

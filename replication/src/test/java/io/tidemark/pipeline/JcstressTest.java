@@ -23,8 +23,8 @@ import org.openjdk.jcstress.os.SchedulingClass;
 import org.openjdk.jcstress.vm.CompileMode;
 
 /**
- * Runs the jcstress tests for a moment each, within this JVM: what jcstress starts by itself examines the machine and
- * the JVM for many seconds first.
+ * Runs each jcstress test briefly in this JVM, because jcstress's own runner first probes the machine and the JVM for
+ * many seconds.
  */
 @Tag("c2")
 class JcstressTest {

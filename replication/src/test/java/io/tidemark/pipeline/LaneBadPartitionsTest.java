@@ -77,7 +77,7 @@ class LaneBadPartitionsTest extends LaneFixture {
         assertArrayEquals(LaneCluster.bytesOf(leader, end), LaneCluster.bytesOf(follower, end), pid.toString());
     }
 
-    // RP-20: one partition's bytes are bad for a while; it backs off, the others go on, and it recovers by itself.
+    // RP-20: one partition's bytes are corrupt for a while. It backs off and recovers, while the others continue.
     @Test
     void shouldKeepOtherPartitionsGoingWhenOneIsCorrupt() {
         PartitionId bad = cluster.create(0, 1, 1, 2);

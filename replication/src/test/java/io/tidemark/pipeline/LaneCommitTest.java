@@ -137,7 +137,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(0, cluster.node(1).log(pid).logEndOffset());
     }
 
-    // A pending request ends at its own time with an unknown outcome; one with more time goes on waiting.
+    // A pending request times out with an unknown outcome; one with a later deadline keeps waiting.
     @Test
     void shouldTimeOutAPendingRequest() {
         PartitionId pid = three();
@@ -187,7 +187,7 @@ class LaneCommitTest extends LaneFixture {
         assertEquals(PartitionRole.LEADER, cluster.node(2).gauge(pid).role());
     }
 
-    // The session is lost: what waits fails, nothing is led, and a stale record does not give the role back.
+    // The session is lost: pending requests fail, leaderships end, and a stale state does not restore them.
     @Test
     void shouldFenceAllPartitionsWhenTheSessionIsLost() {
         PartitionId pid = three();
@@ -294,7 +294,7 @@ class LaneCommitTest extends LaneFixture {
     // PL-04, RATIS-2114: the network overwrites what it has handed over (FakeNetwork does); one follower takes its copy
     // only after that. All logs and a reader have what was sent.
     @Test
-    void shouldKeepWhatCameInABufferThatIsUsedAgain() {
+    void shouldKeepReceivedDataWhenItsBufferIsReused() {
         PartitionId pid = three();
         cluster.node(3).transport().frozen = true;
         byte[] first = client.batch(-1, -1, -1, "a", "b");
@@ -313,7 +313,7 @@ class LaneCommitTest extends LaneFixture {
         }
     }
 
-    // A dead follower, proven by a probe, leaves the ISR at once; what waited for it is acknowledged.
+    // A follower that a probe shows to be dead leaves the ISR at once, and waiting requests are acknowledged.
     @Test
     void shouldContinueWithoutAFollowerThatIsProvenDead() {
         PartitionId pid = three();

@@ -137,7 +137,7 @@ class LaneFailureTest extends LaneFixture {
         assertFenced(node, cause, pending);
     }
 
-    // Memory behind a log faults late: the logs used in this batch of work are fenced, the others go on.
+    // A mapped log faults late: the logs used in this batch of work are fenced, and the others continue.
     @Test
     void shouldFenceOnlyThePartitionsThatWereUsedWhenMemoryFaults() {
         PartitionId solo = cluster.create(1, 1, 1);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fetch sessions: what a round trip carries, fairness, and requests that take the place of parked ones. */
+/** Fetch sessions: the content of a round trip, fairness, and requests that replace parked ones. */
 class LaneFetchTest {
     private static final int ALL = AppendStage.ACKS_ALL;
     private static final int PARTITIONS = 20;

@@ -36,7 +36,7 @@ class LaneProducerTest extends LaneFixture {
 
     // CL-05, KAFKA-7692: the leader changes at sequence 2147483647, and then every broker restarts.
     @Test
-    void shouldKnowRepetitionsAroundTheWrapAfterElectionsAndRestarts() {
+    void shouldDetectDuplicatesAcrossTheSequenceWrapAfterElectionsAndRestarts() {
         PartitionId pid = cluster.create(0, 1, 1, 2, 3);
         cluster.advanceMs(1000);
         List<byte[]> batches = new ArrayList<>();

@@ -50,7 +50,7 @@ class LaneReleaseTest extends LaneFixture {
                 .join();
     }
 
-    // A follower releases too: the leader's batches do not reach its log any more, and other partitions go on.
+    // A follower releases its log too: it stops appending the leader's batches, and other partitions continue.
     @Test
     void shouldLeaveOtherPartitionsAlone() {
         PartitionId kept = cluster.create(1, 2, 1, 2, 3);

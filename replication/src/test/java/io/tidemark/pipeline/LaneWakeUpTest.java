@@ -79,7 +79,7 @@ class LaneWakeUpTest {
             }
         }
 
-        /** What {@link Lane#park} does before it waits. */
+        /** Repeats the steps of {@link Lane#park} before it waits. */
         void fallAsleep() {
             waker.beginSleep();
             look();

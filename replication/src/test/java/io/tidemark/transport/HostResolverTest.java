@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class HostResolverTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
 
-    private final CompletableFuture<InetAddress> slowAnswer = new CompletableFuture<>();
+    private final CompletableFuture<InetAddress> slowLookup = new CompletableFuture<>();
     private final AtomicInteger slowLookups = new AtomicInteger();
     private final NettyTransport transport = new NettyTransport("test", 1024, null, this::lookUp);
     private final int port = transport
@@ -27,7 +27,7 @@ class HostResolverTest {
     @AfterEach
     void close() {
         transport.close();
-        slowAnswer.complete(InetAddress.getLoopbackAddress());
+        slowLookup.complete(InetAddress.getLoopbackAddress());
     }
 
     @Test
@@ -49,7 +49,7 @@ class HostResolverTest {
         transport.connect("slow", port, HOUR_NS, abandoned).close();
         RecordingHandler last = connect("slow", HOUR_NS);
         until(abandoned::isClosed);
-        slowAnswer.complete(InetAddress.getLoopbackAddress());
+        slowLookup.complete(InetAddress.getLoopbackAddress());
         until(() -> last.connection != null);
         assertEquals(1, slowLookups.get());
         assertEquals(List.of("closed"), abandoned.events);
@@ -69,7 +69,7 @@ class HostResolverTest {
         }
         if (host.startsWith("slow")) {
             slowLookups.incrementAndGet();
-            return slowAnswer.join();
+            return slowLookup.join();
         }
         return InetAddress.getLoopbackAddress();
     }

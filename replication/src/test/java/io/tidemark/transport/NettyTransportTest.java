@@ -74,7 +74,7 @@ class NettyTransportTest {
         return writer.length();
     }
 
-    // What is sent arrives in order and unchanged, whatever the sizes; nothing leaves before the flush.
+    // Frames of any size arrive in order and unchanged; nothing is sent before the flush.
     @Test
     void shouldCarryFramesInOrder() {
         long seed = 42;

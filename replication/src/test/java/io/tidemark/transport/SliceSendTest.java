@@ -68,7 +68,7 @@ class SliceSendTest {
         }
     }
 
-    /** A log of small and large batches; what {@link #batches} holds is read back from it. */
+    /** A log of small and large batches, from which {@link #batches} is read. */
     private Log openLog() {
         final Log log = Log.open(dir, LogConfig.builder().segmentBytes(64 << 20).build());
         final BatchBuilder builder = new BatchBuilder(1 << 20);

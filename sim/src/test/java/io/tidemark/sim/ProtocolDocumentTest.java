@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What docs say of tests and mutants is there: a name that was changed or forgotten fails the build. */
+/** Checks that the tests and mutants named in the docs exist. */
 class ProtocolDocumentTest {
     private static final Path ROOT = Path.of("..");
     private static final Path PROTOCOL = ROOT.resolve("docs/PROTOCOL.md");
@@ -34,7 +34,7 @@ class ProtocolDocumentTest {
     private static final Pattern CASE = Pattern.compile("\\b([A-Z]{2}-\\d\\d)\\b");
     private static final Pattern INVARIANT_ROW = Pattern.compile("(?m)^\\| ([A-Z]-\\d\\d) \\| ");
     private static final Pattern INVARIANT = Pattern.compile("\"([A-Z]-\\d\\d)\"");
-    private static final Pattern JUDGE = Pattern.compile("`([A-Z][a-z]+\\w+)`");
+    private static final Pattern CHECKER = Pattern.compile("`([A-Z][a-z]+\\w+)`");
     private static final Pattern TEST = Pattern.compile("`([A-Z]\\w+(?:Test|Scenarios))(?:\\.(should\\w+))?`");
 
     private static List<MatchResult> in(Pattern pattern, String text) {
@@ -142,10 +142,10 @@ class ProtocolDocumentTest {
         assertTrue(missing.size() > 40, missing::toString);
         missing.removeAll(rows);
         assertEquals(Set.of(), missing);
-        for (String judge : named(JUDGE, text)) {
+        for (String checker : named(CHECKER, text)) {
             assertTrue(
-                    judge.endsWith("Test") || Files.exists(Path.of("src/main/java/io/tidemark/sim", judge + ".java")),
-                    judge);
+                    checker.endsWith("Test") || Files.exists(Path.of("src/main/java/io/tidemark/sim", checker + ".java")),
+                    checker);
         }
     }
 

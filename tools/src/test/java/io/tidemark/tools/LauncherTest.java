@@ -32,7 +32,7 @@ class LauncherTest {
     private Path project = Path.of("");
     private Path bin = Path.of("");
 
-    /** What the script did. */
+    /** The result of running the script. */
     private record Launched(int exitCode, String output) {}
 
     @BeforeEach
@@ -40,9 +40,9 @@ class LauncherTest {
         project = Files.createDirectory(root.resolve("project"));
         bin = Files.createDirectory(root.resolve("bin"));
         for (String tool : TOOLS) {
-            for (String folder : List.of("/bin/", "/usr/bin/")) {
-                if (Files.exists(Path.of(folder + tool)) && !Files.exists(bin.resolve(tool))) {
-                    Files.createSymbolicLink(bin.resolve(tool), Path.of(folder + tool));
+            for (String directory : List.of("/bin/", "/usr/bin/")) {
+                if (Files.exists(Path.of(directory + tool)) && !Files.exists(bin.resolve(tool))) {
+                    Files.createSymbolicLink(bin.resolve(tool), Path.of(directory + tool));
                 }
             }
         }
@@ -71,11 +71,11 @@ class LauncherTest {
     }
 
     private static Path launcher() {
-        Path folder = Path.of("").toAbsolutePath();
-        while (!Files.exists(folder.resolve("tidemark"))) {
-            folder = Objects.requireNonNull(folder.getParent(), "no launcher above the working directory");
+        Path directory = Path.of("").toAbsolutePath();
+        while (!Files.exists(directory.resolve("tidemark"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "no launcher above the working directory");
         }
-        return folder.resolve("tidemark");
+        return directory.resolve("tidemark");
     }
 
     private void source(String path) throws IOException {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What commands and clients do when a broker or the coordination service goes away. */
+/** Commands and clients during an outage of a broker or the coordination service. */
 @Timeout(120)
 class OutageTest {
     @TempDir

@@ -148,8 +148,7 @@ final class LocalDurableTest {
         }
     }
 
-    // The process dies, or the machine, at a step of a run with commits and compactions: what was acknowledged is
-    // there.
+    // The process or machine crashes at one step of a run with commits and compactions. Acknowledged commits survive.
     @Test
     void shouldKeepWhatWasAcknowledgedAfterACrash() {
         FaultyDirectory whole = FaultyDirectory.working();

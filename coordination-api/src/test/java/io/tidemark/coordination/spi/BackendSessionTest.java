@@ -53,7 +53,7 @@ final class BackendSessionTest {
         }
     }
 
-    // Walks through the table of transitions in the javadoc of Session: what is not in it, must not happen.
+    // Covers the transition table in the javadoc of Session. No other transition may happen.
     @Test
     void shouldFollowTheTableOfTransitions() {
         Map<Session.State, Consumer<BackendSession>> ways = Map.of(

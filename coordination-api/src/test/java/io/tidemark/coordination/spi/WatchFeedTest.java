@@ -152,7 +152,7 @@ final class WatchFeedTest {
     }
 
     @Test
-    void shouldTellThatTheStateIsStaleAfterWhatItKnows() {
+    void shouldReportStalenessAfterTheKnownChanges() {
         WatchFeed feed = feed(telling);
         feed.snapshot(new Listing(1, List.of()));
         feed.changes(List.of(put("a", 2, 2)), 2);
@@ -169,7 +169,7 @@ final class WatchFeedTest {
     }
 
     @Test
-    void shouldReportWhatAListenerThrowsAndGoOn() {
+    void shouldReportAListenerExceptionAndContinue() {
         WatchFeed feed = feed(new WatchListener() {
             @Override
             public void onSnapshot(Listing state) {

@@ -36,7 +36,7 @@ final class EtcdFixture implements CoordinationFixture {
     private final Path guardedDirectory;
     private @Nullable EtcdServer guarded;
 
-    /** Uses one of the servers, and gives it back in the end; one with users gets a directory. */
+    /** Borrows a server until the fixture closes. A server with users gets a directory. */
     EtcdFixture(EtcdServers servers, Path guardedDirectory) {
         this.servers = servers;
         this.server = servers.take();

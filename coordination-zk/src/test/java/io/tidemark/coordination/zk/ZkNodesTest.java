@@ -157,7 +157,7 @@ class ZkNodesTest {
         }
     }
 
-    // Sessions have connections of their own; what was written on one shows in the next read on another.
+    // Each session has its own connection. A write on one is visible to the next read on another.
     @Test
     void shouldReadItsOwnWritesLocally() {
         Session session = Await.value(client.openSession(TTL));

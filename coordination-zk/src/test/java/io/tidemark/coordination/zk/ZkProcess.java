@@ -163,7 +163,7 @@ final class ZkProcess extends ServiceMember {
         return mode().equals("leader");
     }
 
-    /** What the server says it is: standalone, leader or follower; empty if it does not serve. */
+    /** Returns the server's mode: standalone, leader or follower; empty if it does not serve. */
     private String mode() {
         String reply = ask("srvr");
         int at = reply.indexOf("Mode: ");

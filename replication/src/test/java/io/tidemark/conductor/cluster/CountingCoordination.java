@@ -60,7 +60,7 @@ public final class CountingCoordination implements Coordination {
         held.clear();
     }
 
-    /** Sends some of what waits, the first ones first, as a slow service would take them; the rest goes on waiting. */
+    /** Sends some of the held calls, oldest first, as a slow service would accept them. */
     public void release(int count) {
         List<Runnable> next = new ArrayList<>(held.subList(0, Math.min(count, held.size())));
         held.subList(0, next.size()).clear();

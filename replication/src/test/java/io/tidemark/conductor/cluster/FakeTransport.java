@@ -95,7 +95,7 @@ public final class FakeTransport implements Transport {
             }
         }
 
-        /** What was sent to the peer, in order. */
+        /** The frames sent to the peer, in order. */
         public List<byte[]> sent() {
             return sent;
         }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the fail-over of many partitions costs the coordination service. 1 000 partitions on 5 brokers, R=3. */
+/** Measures the coordination calls of a failover: 1,000 partitions on 5 brokers, R=3. */
 class FailoverCostTest {
     private static final int PARTITIONS = 1_000;
     private static final int BROKERS = 5;

@@ -84,7 +84,7 @@ class StatePublisherTest implements BrokerLink.Context {
     }
 
     @Test
-    void shouldSayWhoIsControllerWhenThereIsNothingElseToSay() {
+    void shouldAnnounceTheControllerWhenThereAreNoStates() {
         FakeConnection connection = connect(2, 1);
 
         assertEquals(new Sent(1, 4, true, Map.of()), last(connection));

@@ -27,7 +27,7 @@ class TopicAlterationStorageTest {
     // C-02: the topic's own write, then one for each partition; each is lost, or applied, or still on its
     // way when the controller dies. The next one brings all records to what the topic says.
     @Test
-    void shouldBringAllRecordsToWhatTheTopicSaysWhenTheControllerDiesAtAnyWrite() {
+    void shouldApplyTopicSettingsToAllPartitionsWhenTheControllerDiesAtAnyWrite() {
         for (Fault fault : Fault.values()) {
             for (int nth = 1; nth <= 1 + PARTITIONS; nth++) {
                 String where = "fault=" + fault + ", write=" + nth;

@@ -124,7 +124,7 @@ class TopicStorageTest {
     }
 
     @Test
-    void shouldClearAwayItsPartitionsWhenTheNameIsTakenMeanwhile() {
+    void shouldRemoveItsPartitionsWhenTheNameIsTakenMeanwhile() {
         try (World world = new World()) {
             world.cluster.faults().delayRequest(world.first.client, TRANSACTIONS);
             List<AdminResult> results = world.first.admin(topic());

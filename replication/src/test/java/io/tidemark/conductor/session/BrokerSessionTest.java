@@ -275,7 +275,7 @@ class BrokerSessionTest {
     // K-06: the session expires in a long outage. The incarnation keeps serving, and ends before the next one
     // registers.
     @Test
-    void shouldLetTheIncarnationGoOnUntilTheNextOneBegins() {
+    void shouldKeepTheIncarnationUntilTheNextOneBegins() {
         Subject subject = new Subject(1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
