@@ -12,10 +12,13 @@ import io.tidemark.log.TimestampType;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.text.LogText;
 import java.nio.file.InvalidPathException;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -63,7 +66,26 @@ final class BrokerProperties {
         values.forEach((key, value) -> set(builder, key, value, given));
         given.problems().throwIfAny();
         KafkaListeners.defaultAdvertisedHost(values).ifPresent(builder::advertisedHost);
-        return builder.build();
+        try {
+            return builder.build();
+        } catch (IllegalArgumentException invalid) {
+            String message = String.valueOf(invalid.getMessage());
+            throw new IllegalArgumentException(message + keysNamedIn(message, values), invalid);
+        }
+    }
+
+    /** The builder's errors use the names of its methods, which a properties file does not have. */
+    private static String keysNamedIn(String message, Map<String, Value> values) {
+        Set<String> words = new HashSet<>(List.of(message.split("[^\\w.]+", -1)));
+        StringJoiner keys = new StringJoiner(", ", " (keys: ", ")").setEmptyValue("");
+        for (BrokerSetting<?> setting : BrokerSetting.all()) {
+            Value value = values.get(setting.key());
+            String key = value == null ? setting.key() : value.source();
+            if (words.contains(setting.name()) && !key.isEmpty() && !key.equals(setting.name())) {
+                keys.add(setting.name() + " is set by " + key);
+            }
+        }
+        return keys.toString();
     }
 
     private static void set(BrokerConfig.Builder builder, String key, Value value, GivenProperties given) {

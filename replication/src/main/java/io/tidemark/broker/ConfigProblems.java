@@ -136,9 +136,8 @@ final class ConfigProblems {
 
     private void checkReplicaLag(Duration sessionTtl, Duration replicaLagMax) {
         if (replicaLagMax.compareTo(sessionTtl) < 0) {
-            problems.add("replicaLagMax must not be below sessionTtl, or followers leave the ISR during pauses"
-                    + " that their session survives: replicaLagMax=" + replicaLagMax + ", sessionTtl="
-                    + sessionTtl);
+            problems.add("replicaLagMax must not be below sessionTtl, or pauses shrink the ISR: replicaLagMax="
+                    + replicaLagMax + ", sessionTtl=" + sessionTtl);
         }
     }
 

@@ -56,6 +56,9 @@ class KafkaPropertiesTest {
             log.retention.hours=7d                        | log.retention.hours must be a whole number
             log.retention.huors=1                         | (did you mean 'log.retention.hours'?)
             log.segment.bytes=10                          | (from log.segment.bytes=10)
+            log.segment.bytes=65536                       | segmentBytes is set by log.segment.bytes
+            session.ttl.ms=20000                          | replicaLagMax is set by replica.lag.max.ms
+            max.connections=0                             | connectionsMax is set by max.connections
             log.cleanup.policy=shred                      | unknown cleanup policy
             log.flush.interval.messages=1                 | durability=fsynced
             create.topic.policy.class.name=Policy         | unsupported Kafka feature
