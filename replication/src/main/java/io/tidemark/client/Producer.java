@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * retries can duplicate or reorder batches.
  *
  * <p>Each send completes exactly once, in send order per partition, with a position or a {@link TidemarkException}.
- * {@link TidemarkException#outcomeUnknown()} indicates that a failed record may still be stored, which happens only
- * with {@link DeliveryTimeoutException} and {@link ClientClosedException}.
+ * {@link TidemarkException#outcomeUnknown()} indicates that a failed record may still be stored, as after a {@link
+ * DeliveryTimeoutException} or a {@link ClientClosedException}.
  *
  * <p>The key, value and headers are copied before a send returns. When {@link ProducerConfig#bufferBytes()} is
  * exhausted, a send blocks for up to {@link ProducerConfig#blockTimeout()} and then throws {@link

@@ -139,7 +139,7 @@ final class TopicRequestHandler {
         }
         TopicState topic = change.topic();
         if (partitions != change.partitions().size()) {
-            throw new IllegalArgumentException("a record is needed for each new partition: topic=" + topic.name()
+            throw new IllegalArgumentException("each new partition needs a partition state: topic=" + topic.name()
                     + ", partitions=" + change.partitions().size() + ", records=" + partitions);
         }
         known(topic);

@@ -144,7 +144,8 @@ class ProtocolDocumentTest {
         assertEquals(Set.of(), missing);
         for (String checker : named(CHECKER, text)) {
             assertTrue(
-                    checker.endsWith("Test") || Files.exists(Path.of("src/main/java/io/tidemark/sim", checker + ".java")),
+                    checker.endsWith("Test")
+                            || Files.exists(Path.of("src/main/java/io/tidemark/sim", checker + ".java")),
                     checker);
         }
     }

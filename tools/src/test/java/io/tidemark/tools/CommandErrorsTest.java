@@ -139,7 +139,7 @@ class CommandErrorsTest {
         Path full = Files.createDirectory(directory.resolve("full"));
         Files.writeString(full.resolve("something"), "x");
         assertFailure(
-                "tidemark demo: the directory is not empty: folder=" + full + "; specify a new or empty directory",
+                "tidemark demo: the directory is not empty: directory=" + full + "; specify a new or empty directory",
                 "demo",
                 "--keep",
                 full.toString());

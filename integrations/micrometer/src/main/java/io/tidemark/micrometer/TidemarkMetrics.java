@@ -99,7 +99,7 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
             isFailing = false;
         } catch (RuntimeException e) {
             if (!isFailing) {
-                LOG.warn("cannot update the meters, and keeps trying: tags={}", tags, e);
+                LOG.warn("cannot update the meters; retrying at each interval: tags={}", tags, e);
             }
             isFailing = true;
         }

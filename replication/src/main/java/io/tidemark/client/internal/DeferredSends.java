@@ -111,7 +111,7 @@ final class DeferredSends {
         try {
             callback.onOffset(topic, -1, RecordPosition.NO_OFFSET, failure);
         } catch (Throwable e) {
-            LOG.error("a send callback threw: topic={}", LogText.escape(topic), e);
+            LOG.warn("a send callback threw; the client continues: topic={}", LogText.escape(topic), e);
         }
     }
 

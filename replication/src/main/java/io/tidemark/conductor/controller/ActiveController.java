@@ -314,7 +314,7 @@ final class ActiveController
                                 committed.versions().get(0));
                         core.onWriteCommitted(id, state, version);
                     } else if (((TxnResult.Conflict) result).opIndex() > 0) {
-                        host.superseded("a write found a later controller epoch: partition=" + id);
+                        host.superseded("a write was fenced by a later controller epoch: partition=" + id);
                     } else {
                         core.onWriteConflict(id);
                         read(topic, id);

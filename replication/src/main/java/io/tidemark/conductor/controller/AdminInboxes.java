@@ -151,7 +151,8 @@ final class AdminInboxes {
                 coordination.commit(txn),
                 result -> {
                     if (!isClosed && result instanceof TxnResult.Conflict conflict && conflict.opIndex() > 0) {
-                        context.superseded("an inbox found a later controller epoch: key=" + entry.key());
+                        context.superseded(
+                                "a write to an inbox was fenced by a later controller epoch: key=" + entry.key());
                     }
                 },
                 failure -> {

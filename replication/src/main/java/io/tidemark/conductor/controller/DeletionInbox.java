@@ -95,7 +95,7 @@ final class DeletionInbox {
                     if (!controller.isOver()
                             && result instanceof TxnResult.Conflict conflict
                             && conflict.opIndex() > 0) {
-                        controller.superseded("removing a deletion request found a later controller epoch");
+                        controller.superseded("removing a deletion request was fenced by a later controller epoch");
                     }
                 },
                 failure -> {

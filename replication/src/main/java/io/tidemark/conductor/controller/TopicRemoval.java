@@ -203,7 +203,7 @@ final class TopicRemoval {
                     if (!(result instanceof TxnResult.Conflict conflict)) {
                         committed.run();
                     } else if (conflict.opIndex() >= guard) {
-                        term.superseded("the deletion of a topic found a later controller epoch");
+                        term.superseded("the deletion of a topic was fenced by a later controller epoch");
                     } else {
                         term.later(again);
                     }

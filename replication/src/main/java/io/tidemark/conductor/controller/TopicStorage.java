@@ -91,7 +91,7 @@ final class TopicStorage {
                 result -> {
                     if (!term.isOver() && result instanceof TxnResult.Conflict conflict) {
                         if (conflict.opIndex() >= entries.size()) {
-                            term.superseded("the removal of records found a later controller epoch");
+                            term.superseded("the removal of partition states was fenced by a later controller epoch");
                         } else {
                             List<Entry> others = new ArrayList<>(entries);
                             Entry changed = others.remove(conflict.opIndex());
@@ -279,7 +279,7 @@ final class TopicStorage {
             }
             if (result instanceof TxnResult.Conflict conflict) {
                 if (conflict.opIndex() >= guard) {
-                    term.superseded("storing a topic found a later controller epoch: topic=" + topic.name());
+                    term.superseded("storing a topic was fenced by a later controller epoch: topic=" + topic.name());
                 } else {
                     term.later(this::round);
                 }

@@ -80,7 +80,7 @@ record DemoResult(
         }
         replicas.difference().ifPresent(difference -> problems.add("the replicas differ: " + difference));
         if (replicas.difference().isEmpty() && replicas.records() != reading.read()) {
-            problems.add("the number of stored records differs from the number read: folders=" + replicas.records()
+            problems.add("the number of stored records differs from the number read: stored=" + replicas.records()
                     + ", read=" + reading.read());
         }
         recovery.ifPresent(outage -> checkOutage(outage, problems));

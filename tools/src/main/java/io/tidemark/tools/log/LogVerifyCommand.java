@@ -48,7 +48,7 @@ final class LogVerifyCommand implements Callable<Integer> {
                         new CodecOpener())
                 .run(path);
         if (count > 0) {
-            throw new CommandFailure("verification failed: findings=" + count + ", folder=" + path
+            throw new CommandFailure("verification failed: findings=" + count + ", directory=" + path
                     + "; each line above says what to do");
         }
         return 0;

@@ -30,8 +30,8 @@ public final class Directories {
             return Files.createTempDirectory(prefix);
         } catch (IOException e) {
             throw new CommandFailure(
-                    "cannot create a temporary directory: folder=" + System.getProperty("java.io.tmpdir") + ", cause="
-                            + describe(e) + "; make it writable or set TIDEMARK_OPTS=-Djava.io.tmpdir=DIR",
+                    "cannot create a temporary directory: directory=" + System.getProperty("java.io.tmpdir")
+                            + ", cause=" + describe(e) + "; make it writable or set TIDEMARK_OPTS=-Djava.io.tmpdir=DIR",
                     e);
         }
     }
@@ -53,14 +53,14 @@ public final class Directories {
         try (Stream<Path> entries = Files.list(directory)) {
             if (entries.findAny().isPresent()) {
                 throw new CommandFailure(
-                        "the directory is not empty: folder=" + directory + "; specify a new or empty directory");
+                        "the directory is not empty: directory=" + directory + "; specify a new or empty directory");
             }
         } catch (IOException e) {
-            throw new CommandFailure("cannot read the directory: folder=" + directory + ", cause=" + describe(e), e);
+            throw new CommandFailure("cannot read the directory: directory=" + directory + ", cause=" + describe(e), e);
         }
         if (!Files.isWritable(directory)) {
             throw new CommandFailure(
-                    "cannot write into the directory: folder=" + directory + "; change its permissions");
+                    "cannot write into the directory: directory=" + directory + "; change its permissions");
         }
     }
 
@@ -69,7 +69,7 @@ public final class Directories {
             Files.createDirectories(directory);
         } catch (IOException e) {
             throw new CommandFailure(
-                    "cannot create the directory: folder=" + directory + ", cause=" + describe(e)
+                    "cannot create the directory: directory=" + directory + ", cause=" + describe(e)
                             + "; specify a writable location",
                     e);
         }
@@ -87,10 +87,10 @@ public final class Directories {
                 Machine.park(DELETE_PAUSE_NS);
             } catch (IOException e) {
                 throw new CommandFailure(
-                        "cannot remove the directory: folder=" + directory + ", cause=" + describe(e), e);
+                        "cannot remove the directory: directory=" + directory + ", cause=" + describe(e), e);
             }
         }
-        throw new CommandFailure("cannot remove the directory: folder=" + directory + ", cause=" + failure);
+        throw new CommandFailure("cannot remove the directory: directory=" + directory + ", cause=" + failure);
     }
 
     private static void deleteOnce(Path directory) throws IOException {

@@ -23,7 +23,7 @@ public record ResourceUsage(long threads, long descriptors, long heapBytes, long
     private static final String REQUEST = "usage.request";
     private static final String REPLY = "usage.reply";
 
-    /** Replies to requests on a daemon thread for the life of this process. */
+    /** Replies to requests on a daemon thread until this process exits. */
     public static void serve(Path directory) {
         Thread thread = new Thread(
                 () -> {

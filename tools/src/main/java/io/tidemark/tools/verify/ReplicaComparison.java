@@ -65,7 +65,7 @@ public final class ReplicaComparison {
     }
 
     private static String endsEarly(Path directory, PartitionReader reader, long toOffset) {
-        return "a replica ends below the high watermark: folder=" + directory + ", endOffset=" + reader.endOffset()
+        return "a replica ends below the high watermark: directory=" + directory + ", endOffset=" + reader.endOffset()
                 + ", highWatermark=" + toOffset;
     }
 

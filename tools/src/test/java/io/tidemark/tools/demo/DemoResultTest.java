@@ -54,7 +54,7 @@ class DemoResultTest {
                 "the replicas differ: batches differ");
         assertProblem(
                 result(KillMode.NONE, 100, CLEAN, CHANGED, new DemoResult.Replicas(9, 99, Optional.empty())),
-                "the number of stored records differs from the number read: folders=99, read=100");
+                "the number of stored records differs from the number read: stored=99, read=100");
     }
 
     @Test

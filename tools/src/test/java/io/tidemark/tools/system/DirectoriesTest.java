@@ -43,7 +43,7 @@ class DirectoriesTest {
         CommandFailure e = assertThrows(CommandFailure.class, () -> Directories.create(file.resolve("below")));
 
         assertEquals(
-                "cannot create the directory: folder=" + file.resolve("below")
+                "cannot create the directory: directory=" + file.resolve("below")
                         + ", cause=Not a directory; specify a writable location",
                 e.getMessage());
     }

@@ -66,10 +66,10 @@ class ReplicaComparisonTest {
     void shouldSeeAReplicaThatEndsEarly() throws IOException {
         TestSegment.at(0).batch(0, "a").batch(0, "b").write(root.resolve("1"), 0);
         TestSegment.at(0).batch(0, "a").write(root.resolve("2"), 0);
-        assertDifference(compare(2), "a replica ends below the high watermark: folder=");
+        assertDifference(compare(2), "a replica ends below the high watermark: directory=");
 
         Files.delete(root.resolve("2").resolve("00000000000000000000.log"));
-        assertDifference(compare(2), "a replica ends below the high watermark: folder=");
+        assertDifference(compare(2), "a replica ends below the high watermark: directory=");
     }
 
     @Test
