@@ -1,4 +1,8 @@
-/** The {@code tidemark group} commands. */
+/**
+ * The {@code tidemark group} commands.
+ *
+ * <p>Internal: not part of the API.
+ */
 @NullMarked
 package io.tidemark.tools.group;
 
