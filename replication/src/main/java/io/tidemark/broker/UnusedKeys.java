@@ -43,11 +43,26 @@ final class UnusedKeys {
 
     /** The values that ask for what the broker does anyway. */
     private static final Map<String, String> SATISFIED = Map.of(
-            "allow.everyone.if.no.acl.found", "false",
-            "log.flush.interval.messages", KafkaTopicSettings.UNLIMITED,
-            "remote.log.storage.system.enable", "false",
-            "zookeeper.set.acl", "false",
-            "zookeeper.ssl.client.enable", "false");
+            "allow.everyone.if.no.acl.found",
+            "false",
+            "log.flush.interval.messages",
+            KafkaTopicSettings.UNLIMITED,
+            "log.message.timestamp.after.max.ms",
+            KafkaTopicSettings.UNLIMITED,
+            "log.message.timestamp.before.max.ms",
+            KafkaTopicSettings.UNLIMITED,
+            "log.message.timestamp.difference.max.ms",
+            KafkaTopicSettings.UNLIMITED,
+            "max.connection.creation.rate",
+            Integer.toString(Integer.MAX_VALUE),
+            "max.connections.per.ip.overrides",
+            "",
+            "remote.log.storage.system.enable",
+            "false",
+            "zookeeper.set.acl",
+            "false",
+            "zookeeper.ssl.client.enable",
+            "false");
 
     private UnusedKeys() {}
 

@@ -41,6 +41,8 @@ class KafkaPropertiesTest {
             min.insync.replicas=3 & replica.lag.max.messages=9    | min.isr=3 & replica.lag.max.records=9
             log.message.timestamp.type=LogAppendTime              | timestamp.type=append_time
             log.roll.hours=1 & log.cleanup.policy=compact         | segment.ms=3600000 & cleanup.policy=compact
+            log.message.timestamp.after.max.ms=9223372036854775807 | broker.id=1
+            max.connections.per.ip.overrides=                     | broker.id=1
             listeners=plaintext://[::1]:9092                      | host=::1 & port=9092
             delete.topic.enable=FALSE  & zookeeper.set.acl=false  | delete.topic.enable=false
             """)
