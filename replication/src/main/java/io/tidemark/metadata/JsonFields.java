@@ -216,7 +216,8 @@ final class JsonFields {
                 throw badField(name, "expected a whole 64-bit number", number);
             }
         }
-        throw badField(name, "expected a whole 64-bit number", value);
+        throw badField(
+                name, "expected a whole 64-bit number" + (value instanceof String ? ", not a string" : ""), value);
     }
 
     private Object required(String name) {
@@ -228,7 +229,7 @@ final class JsonFields {
     }
 
     private MetadataFormatException badField(String name, String expected, Object value) {
-        String text = shorten(String.valueOf(value));
+        String text = shorten(value instanceof JsonToken token ? token.asString() : String.valueOf(value));
         return bad(key, expected + ": field=" + path + name + ", value=" + text, null);
     }
 

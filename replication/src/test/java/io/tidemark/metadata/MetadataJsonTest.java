@@ -200,8 +200,9 @@ class MetadataJsonTest {
                 "expected a 32-bit number: field=minIsr, value=3000000000",
                 STATE_JSON.replace("\"minIsr\":2", "\"minIsr\":3000000000"));
         assertBad(
-                "expected a whole 64-bit number: field=minIsr, value=VALUE_NULL",
+                "expected a whole 64-bit number: field=minIsr, value=null",
                 STATE_JSON.replace("\"minIsr\":2", "\"minIsr\":null"));
+        assertBad("not a string: field=minIsr, value=2", STATE_JSON.replace("\"minIsr\":2", "\"minIsr\":\"2\""));
         assertBad(
                 "expected one of [REPLICATED, FSYNCING, FSYNCED]: field=durability, value=NONE",
                 STATE_JSON.replace("REPLICATED", "NONE"));
