@@ -5,6 +5,7 @@ import static io.tidemark.kafka.KafkaFixture.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.Broker;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -49,11 +50,6 @@ class AdministrationTest {
         cluster = KafkaFixture.start(
                 root, 2, config -> config.defaultPartitions(2).defaultReplicationFactor(2));
         admin = Admin.create(cluster.properties("retry.backoff.ms", 10));
-        awaitValue(
-                2,
-                () -> admin.createTopics(List.of(topic("probe")), new CreateTopicsOptions().validateOnly(true))
-                        .replicationFactor("probe")
-                        .get());
     }
 
     @AfterAll
@@ -248,13 +244,11 @@ class AdministrationTest {
         try (KafkaFixture two = KafkaFixture.start(root, 2, config -> config.deleteTopicEnable(false));
                 Admin client = Admin.create(two.properties(
                         "bootstrap.servers", two.broker(1).kafkaAddress().orElseThrow()))) {
-            awaitValue(
-                    1,
-                    () -> client.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(2)))))
-                            .numPartitions("t")
-                            .get());
+            client.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(2)))))
+                    .all()
+                    .get();
             var partition = new TopicPartition("t", 0);
-            two.broker(2).abort();
+            two.stop(2, Broker::abort);
             reassign(client, partition, 1).get();
             awaitValue(List.of(List.of(1, 2), List.of(1), List.of(2)), () -> {
                 var listed = client.listPartitionReassignments()

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.Broker;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -249,9 +250,6 @@ class ConsumerGroupsTest {
     @Test
     void membersAndOffsetsSurviveTheCoordinator(@TempDir Path root) {
         try (KafkaFixture three = KafkaFixture.start(root, 3)) {
-            await(
-                    "three brokers",
-                    () -> three.client().admin().describeCluster().brokers().size() == 3);
             three.client().admin().createTopic("t", 4, 3);
             int other = three.client().admin().describeCluster().controller() % 3 + 1;
             try (KafkaSocket socket = three.connect(other)) {
@@ -268,8 +266,7 @@ class ConsumerGroupsTest {
                 consumer.commitSync(committed);
                 int generation = consumer.groupMetadata().generationId();
 
-                three.broker(three.client().admin().describeConsumerGroup("g").coordinator())
-                        .abort();
+                three.stop(three.client().admin().describeConsumerGroup("g").coordinator(), Broker::abort);
 
                 assertEquals(committed, consumer.committed(Set.of(FIRST)));
                 consumer.commitSync(Map.of(FIRST, new OffsetAndMetadata(0, "after")));

@@ -4,10 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,14 +24,16 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.agrona.CloseHelper;
 
-/** Brokers 1 to N in this JVM, with two lanes and a Kafka port each. */
+/** Brokers 1 to N in this JVM, with two lanes and a Kafka port each. Broker 1 is the first controller. */
 final class KafkaFixture implements AutoCloseable {
     static final Duration WAIT = Duration.ofSeconds(60);
 
     private final LocalStore store = LocalStore.create();
     private final List<Coordination> coordinations = new ArrayList<>();
     private final List<Broker> brokers = new ArrayList<>();
+    private final List<Socket> reservations = new ArrayList<>();
     private Client client;
 
     static KafkaFixture start(Path root, int count) {
@@ -38,7 +47,7 @@ final class KafkaFixture implements AutoCloseable {
                 fixture.add(root, settings);
             }
             return fixture;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             fixture.close();
             throw e;
         }
@@ -53,16 +62,49 @@ final class KafkaFixture implements AutoCloseable {
                 .segmentBytes(16 << 20)
                 .sessionTtl(WAIT)
                 .replicaLagMax(WAIT)
+                .handshakeTimeout(WAIT)
+                .controller(controller -> controller.withAutoLeaderRebalance(false))
                 .kafkaPort(0);
     }
 
+    /** Returns once the running brokers know each other and the controller, which a start does not wait for. */
     Broker add(Path root, Consumer<BrokerConfig.Builder> settings) {
         BrokerConfig.Builder config = config(root, brokers.size() + 1);
         settings.accept(config);
         Coordination coordination = store.connect(CoordinationConfig.builder().build());
         coordinations.add(coordination);
         brokers.add(Broker.start(config.build(), coordination));
+        List<Broker> running =
+                brokers.stream().filter(broker -> broker.state().isRunning()).toList();
+        List<Integer> ids = running.stream().map(Broker::brokerId).toList();
+        for (Broker broker : running) {
+            try (Client embedded = broker.client()) {
+                await("brokers " + ids, () -> knows(embedded.admin().describeCluster(), ids));
+            }
+        }
         return broker(brokers.size());
+    }
+
+    private static boolean knows(ClusterDescription cluster, List<Integer> ids) {
+        return ids.contains(cluster.controller())
+                && cluster.brokers().stream()
+                        .map(BrokerDescription::id)
+                        .toList()
+                        .containsAll(ids);
+    }
+
+    /** Keeps the broker's Kafka port bound. A client would take metadata from another test's broker on that port. */
+    void stop(int id, Consumer<Broker> how) {
+        int port = URI.create("//" + broker(id).kafkaAddress().orElseThrow()).getPort();
+        how.accept(broker(id));
+        Socket socket = new Socket();
+        reservations.add(socket);
+        try {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        } catch (IOException taken) {
+            // The new owner is unlikely to be a Kafka listener.
+        }
     }
 
     Broker broker(int id) {
@@ -111,5 +153,6 @@ final class KafkaFixture implements AutoCloseable {
         brokers.forEach(Broker::abort);
         coordinations.forEach(Coordination::close);
         store.close();
+        CloseHelper.closeAll(reservations);
     }
 }

@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.broker.Broker;
 import io.tidemark.client.NewTopic;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,11 +101,13 @@ class LeaderChangeTest {
     void aConsumerDetectsTheRecordsThatAnUncleanElectionLost() {
         start(1);
         cluster.client().admin().alterTopic(TOPIC, Map.of("unclean.leader.election.enable", "true"));
-        try (var consumer = consumer(cluster, TOPIC, 1, "reconnect.backoff.max.ms", 50, "retry.backoff.max.ms", 100)) {
-            cluster.broker(3).close();
+        // Each failed connection to the old leader postpones the consumer's Metadata request by the retry backoff.
+        // That must stay below the reconnect backoff, or the consumer may never ask another broker.
+        try (var consumer = consumer(cluster, TOPIC, 1, "retry.backoff.ms", 10, "retry.backoff.max.ms", 10)) {
+            cluster.stop(3, Broker::close);
             assertEquals(2, send(leader, produce(TOPIC, batch("lost"))).baseOffset());
             int epoch = poll(consumer, 3).get(2).leaderEpoch().orElseThrow();
-            cluster.broker(2).close();
+            cluster.stop(2, Broker::close);
             restartAndConnect(3);
             awaitOffsets(Errors.NONE);
             assertEquals(2, send(leader, produce(TOPIC, batch("x", "y"))).baseOffset());

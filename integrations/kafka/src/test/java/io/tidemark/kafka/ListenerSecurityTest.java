@@ -55,9 +55,7 @@ class ListenerSecurityTest {
     private KafkaFixture start(int brokers, SecurityConfig.Builder security) {
         SecurityConfig built = security.authorizer(ListenerSecurityTest::allows).build();
         KafkaFixture cluster = KafkaFixture.start(
-                root,
-                brokers,
-                config -> config.security(built).defaultReplicationFactor(1).handshakeTimeout(KafkaFixture.WAIT));
+                root, brokers, config -> config.security(built).defaultReplicationFactor(1));
         cluster.client().admin().createTopic("alice", 1, 1);
         cluster.client().admin().createTopic("secret", 1, 1);
         return cluster;

@@ -124,9 +124,6 @@ class ManagementApisTest {
                 config -> config.security(
                         security.authorizer((who, right, type, name) -> granted.test(new Grant(right, type)))
                                 .build()));
-        await(
-                "two brokers",
-                () -> cluster.client().admin().describeCluster().brokers().size() == 2);
         socket = cluster.connect(2);
         advertised = socket.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class);
         await(

@@ -49,9 +49,6 @@ class MetadataApiTest {
         cluster = KafkaFixture.start(root, 2, config -> config.defaultPartitions(5));
         cluster.add(root, config -> config.autoCreateTopics(false));
         cluster.add(root, config -> config.kafkaPort(-1));
-        KafkaFixture.await(
-                "all brokers",
-                () -> cluster.client().admin().describeCluster().brokers().size() == 4);
         cluster.client()
                 .admin()
                 .createTopic(NewTopic.builder("orders")
