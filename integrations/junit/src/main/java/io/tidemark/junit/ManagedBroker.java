@@ -40,6 +40,9 @@ final class ManagedBroker implements AutoCloseable {
             "session.ttl.ms", "60000",
             "replica.lag.max.ms", "60000");
 
+    /** If so, the ports also stay reserved while a restarting broker recovers its logs. */
+    private static final boolean CAN_LISTEN_ON_RESERVED_PORT = "Linux".equals(System.getProperty("os.name"));
+
     private final int id;
     private final Path directory;
     private final LocalStore store;
@@ -64,9 +67,13 @@ final class ManagedBroker implements AutoCloseable {
 
     void start() {
         BrokerConfig config = config();
-        close();
+        CloseHelper.close(coordination);
+        if (!CAN_LISTEN_ON_RESERVED_PORT) {
+            releasePorts();
+        }
         coordination = store.connect(CoordinationConfig.defaults());
         broker = Broker.start(config, coordination);
+        releasePorts();
         host = config.host();
         address = broker.address();
         kafkaAddress = broker.kafkaAddress().orElseThrow();
@@ -149,6 +156,10 @@ final class ManagedBroker implements AutoCloseable {
         }
         CloseHelper.close(coordination);
         coordination = null;
+        releasePorts();
+    }
+
+    private void releasePorts() {
         CloseHelper.closeAll(reservations);
         reservations.clear();
     }
