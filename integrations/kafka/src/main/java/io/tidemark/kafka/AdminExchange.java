@@ -106,7 +106,7 @@ final class AdminExchange {
     }
 
     /**
-     * Has the controller change a topic, and waits for this broker to see the change.
+     * Has the controller change a topic, and waits for this broker to see the change and for any new leaders.
      *
      * @param checks select Kafka's code if the controller rejects the command, for which it has only one code
      */
@@ -122,11 +122,26 @@ final class AdminExchange {
                         broker,
                         call,
                         image -> !image.topic(command.topic()).equals(before),
-                        () -> onDone.accept(outcome, reply));
+                        () -> awaitLeaders(command, reply, before, () -> onDone.accept(outcome, reply)));
             } else {
                 onDone.accept(outcome, reply);
             }
         });
+    }
+
+    private void awaitLeaders(AdminCommand command, AdminReply reply, Optional<TopicState> before, Runnable task) {
+        if (reply.code() == ErrorCode.NONE && command.operation() == AdminOperation.CREATE_TOPIC.code()) {
+            LeaderWait.until(broker, call, command.topic(), 0, task);
+        } else if (reply.code() == ErrorCode.NONE && command.operation() == AdminOperation.ADD_PARTITIONS.code()) {
+            LeaderWait.until(
+                    broker,
+                    call,
+                    command.topic(),
+                    before.map(TopicState::partitions).orElse(0),
+                    task);
+        } else {
+            task.run();
+        }
     }
 
     /** Retries while the controller is busy or changing, because many clients would not. */

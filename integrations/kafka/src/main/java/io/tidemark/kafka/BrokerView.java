@@ -72,6 +72,12 @@ final class BrokerView {
                 context.lanes().size());
     }
 
+    static int laneOn(BrokerRegistration broker, PartitionId id) {
+        UUID topicId = id.topicId();
+        return PartitionLanes.laneOf(
+                topicId.getMostSignificantBits(), topicId.getLeastSignificantBits(), id.partition(), broker.lanes());
+    }
+
     /** Returns null unless the broker is this one, or is registered with a Kafka port. */
     @Nullable
     Endpoint endpointOf(ClusterImage image, int brokerId) {

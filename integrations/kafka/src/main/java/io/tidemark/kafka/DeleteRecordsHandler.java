@@ -8,7 +8,6 @@ import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
-import io.tidemark.wire.PartitionLanes;
 import io.tidemark.wire.sbe.DeleteRecordsReplyDecoder;
 import java.util.HashSet;
 import java.util.Objects;
@@ -130,14 +129,9 @@ final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData>
                 finish(Errors.NONE);
                 return;
             }
-            int lane = PartitionLanes.laneOf(
-                    id.topicId().getMostSignificantBits(),
-                    id.topicId().getLeastSignificantBits(),
-                    id.partition(),
-                    follower.lanes());
             session.sendAsBroker(
                     follower,
-                    lane,
+                    BrokerView.laneOn(follower, id),
                     encode(0),
                     FOLLOWER_TIMEOUT_MS,
                     frame -> onFollowerReply(follower.broker(), frame),

@@ -130,9 +130,17 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
                             ConnectionProblem.AUTO_CREATION_FAILED,
                             "topic=" + name + ", cause=" + LogText.escape(reply.message()));
                 }
-                creations--;
-                replyIfReady();
+                if (reply.code() == ErrorCode.NONE || reply.code() == ErrorCode.TOPIC_EXISTS) {
+                    LeaderWait.until(broker, call, name, 0, this::onCreationEnded);
+                } else {
+                    onCreationEnded();
+                }
             });
+        }
+
+        private void onCreationEnded() {
+            creations--;
+            replyIfReady();
         }
 
         void replyIfReady() {

@@ -3,6 +3,7 @@ package io.tidemark.kafka;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.function.BiConsumer;
@@ -30,16 +31,21 @@ final class PartitionRequests {
         return code == ErrorCode.UNKNOWN_TOPIC ? Errors.NOT_LEADER_OR_FOLLOWER : KafkaErrors.ofPartition(code);
     }
 
-    void offsets(
-            PartitionId id, int leaderEpoch, long findTimestamp, int findEpoch, Consumer<OffsetsReplyDecoder> onReply) {
-        broker.writer()
-                .offsetsRequest()
+    static MessageWriter encodeOffsets(
+            MessageWriter writer, PartitionId id, int leaderEpoch, long findTimestamp, int findEpoch) {
+        writer.offsetsRequest()
                 .topicIdHigh(id.topicId().getMostSignificantBits())
                 .topicIdLow(id.topicId().getLeastSignificantBits())
                 .partition(id.partition())
                 .leaderEpoch(leaderEpoch)
                 .findTimestamp(findTimestamp)
                 .findEpoch(findEpoch);
+        return writer;
+    }
+
+    void offsets(
+            PartitionId id, int leaderEpoch, long findTimestamp, int findEpoch, Consumer<OffsetsReplyDecoder> onReply) {
+        encodeOffsets(broker.writer(), id, leaderEpoch, findTimestamp, findEpoch);
         send(
                 id,
                 frame -> onReply.accept(

@@ -4,6 +4,7 @@ import static io.tidemark.kafka.AdminAssertions.assertFails;
 import static io.tidemark.kafka.KafkaFixture.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.broker.Broker;
 import java.nio.file.Path;
@@ -34,6 +35,8 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -176,6 +179,37 @@ class AdministrationTest {
             add.apply("grown", NewPartitions.increaseTo(3, List.of(List.of(2)))).get();
         }
         awaitValue(List.of(List.of(2), List.of(1), List.of(2)), () -> replicas("grown"));
+    }
+
+    @Test
+    void newPartitionsAreServedWhenTheReplyArrives() throws Exception {
+        try (KafkaSocket first = cluster.connect(1);
+                KafkaSocket second = cluster.connect(2)) {
+            List<KafkaSocket> sockets = List.of(first, second);
+            assertServedAfter(() -> create(new NewTopic("fresh", 40, (short) 1)), "fresh", 40, sockets);
+            var more = Map.of("fresh", NewPartitions.increaseTo(80));
+            assertServedAfter(() -> admin.createPartitions(more).all().get(), "fresh", 80, sockets);
+            for (KafkaSocket socket : sockets) {
+                String name = "auto" + sockets.indexOf(socket);
+                var use = MetadataApiTest.request(name);
+                assertServedAfter(() -> socket.call(use, 12, MetadataResponseData.class), name, 2, sockets);
+            }
+        }
+    }
+
+    private static void assertServedAfter(Callable<?> creation, String topic, int partitions, List<KafkaSocket> sockets)
+            throws Exception {
+        long startNs = System.nanoTime();
+        creation.call();
+        assumeTrue(System.nanoTime() - startNs < LeaderWait.TIMEOUT_MS * 1_000_000, "the broker stopped waiting");
+        var fetch = RecordRequests.fetch(topic, new long[partitions]);
+        assertEquals(
+                partitions,
+                sockets.stream()
+                        .flatMap(socket ->
+                                RecordRequests.partitions(socket.call(fetch, 12, FetchResponseData.class)).stream())
+                        .filter(partition -> partition.errorCode() == 0)
+                        .count());
     }
 
     @Test
