@@ -14,7 +14,6 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import org.bouncycastle.asn1.ASN1Encodable;
@@ -79,11 +78,12 @@ public final class DevelopmentCa {
         Path file = directory.resolve(name + ".pem");
         write(
                 file,
-                pem("PRIVATE KEY", own.getPrivate().getEncoded()) + certify(name, own.getPublic(), hosts, validity));
+                PemConversion.block("PRIVATE KEY", own.getPrivate().getEncoded())
+                        + certify(name, own.getPublic(), hosts, validity));
         return file;
     }
 
-    private synchronized String certify(String name, PublicKey key, List<String> hosts, Duration validity) {
+    synchronized String certify(String name, PublicKey key, List<String> hosts, Duration validity) {
         AlgorithmIdentifier algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
         V3TBSCertificateGenerator fields = new V3TBSCertificateGenerator();
         fields.setSerialNumber(new ASN1Integer(BigInteger.valueOf(++serial)));
@@ -106,7 +106,7 @@ public final class DevelopmentCa {
             signature.initSign(keys.getPrivate());
             signature.update(unsigned.getEncoded());
             ASN1Encodable[] parts = {unsigned, algorithm, new DERBitString(signature.sign())};
-            return pem("CERTIFICATE", new DERSequence(parts).getEncoded());
+            return PemConversion.block("CERTIFICATE", new DERSequence(parts).getEncoded());
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException("cannot create a certificate: name=" + name, e);
         }
@@ -127,11 +127,6 @@ public final class DevelopmentCa {
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("the JDK cannot create elliptic curve keys", e);
         }
-    }
-
-    private static String pem(String label, byte[] der) {
-        String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
-        return "-----BEGIN " + label + "-----\n" + base64 + "\n-----END " + label + "-----\n";
     }
 
     private void write(Path file, String text) {

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -32,9 +34,14 @@ import javax.net.ssl.X509KeyManager;
  * file, and never quote contents.
  */
 final class TlsFiles {
+    static final String WRONG_KEY = "the private key does not belong to the first certificate";
+
     private static final int FILE_BYTES_MAX = 16 * 1024 * 1024;
     private static final String KEY_STORE = "ssl.keystore.location";
     private static final String TRUST_STORE = "ssl.truststore.location";
+    private static final String PEM_START = "-----BEGIN";
+    private static final Pattern ENCRYPTED_KEY = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED");
+    private static final String GENERAL_ADVICE = "check its contents, format and password";
     private static final Map<String, String> SIGNATURES =
             Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");
 
@@ -55,18 +62,25 @@ final class TlsFiles {
     }
 
     X509ExtendedTrustManager trustManager() {
+        String contents = PemConversion.fromDerCertificate(trust);
         try {
             return TlsMaterial.trustManagerOf(
                     config.trustStore().isEmpty()
                             ? null
                             : TlsMaterial.parseTrustStore(
-                                    bytes(trust),
-                                    format(config.trustStoreType(), trust),
+                                    bytes(contents),
+                                    format(config.trustStoreType(), contents),
                                     config.trustStorePassword().isEmpty()
                                             ? null
                                             : reveal(config.trustStorePassword())));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
-            throw unusable(TRUST_STORE, config.trustStore(), e);
+            // Without the password, the encrypted certificates of a PKCS #12 file are skipped.
+            boolean mayNeedPassword = config.trustStorePassword().isEmpty() && !contents.contains(PEM_START);
+            throw unusable(
+                    TRUST_STORE,
+                    config.trustStore(),
+                    e,
+                    mayNeedPassword ? "a PKCS #12 file also needs ssl.truststore.password" : GENERAL_ADVICE);
         }
     }
 
@@ -77,17 +91,34 @@ final class TlsFiles {
         try {
             TlsStore.Format format = format(config.keyStoreType(), keys);
             char[] keyPassword = reveal(config.keyPassword().or(config::keyStorePassword));
-            KeyStore store = TlsMaterial.parseKeyStore(
-                    bytes(keys),
-                    format,
-                    format == TlsStore.Format.PEM ? keyPassword : reveal(config.keyStorePassword()));
+            KeyStore store = format == TlsStore.Format.PEM
+                    ? TlsMaterial.parseKeyStore(bytes(PemConversion.withPkcs8Key(keys)), format, keyPassword)
+                    : TlsMaterial.parseKeyStore(bytes(keys), format, reveal(config.keyStorePassword()));
             checkKeys(store, keyPassword);
             KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             factory.init(store, keyPassword);
             return factory.getKeyManagers();
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
-            throw unusable(KEY_STORE, config.keyStore(), e);
+            throw unusable(KEY_STORE, config.keyStore(), e, keyAdvice(e));
         }
+    }
+
+    private String keyAdvice(Exception cause) {
+        if (!keys.contains(PEM_START)) {
+            return GENERAL_ADVICE;
+        }
+        if (cause instanceof KeyStoreException) {
+            return "put the key's certificate first, and each issuer after the certificate that it signed";
+        }
+        if (!keys.contains("PRIVATE KEY-----")) {
+            return "append the key to the file, or name its file in ssl.key.location";
+        }
+        String advice = GENERAL_ADVICE;
+        if (ENCRYPTED_KEY.matcher(keys).find() && !(cause instanceof CertificateException)) {
+            advice = "check ssl.key.password; an encrypted key must be PKCS #8 with AES, as written by"
+                    + " openssl pkcs8 -topk8 -v2 aes-256-cbc -in OLD -out NEW";
+        }
+        return config.keyFile().map(file -> "the key is in " + file + "; ").orElse("") + advice;
     }
 
     Set<String> subjects() {
@@ -148,13 +179,16 @@ final class TlsFiles {
                 return;
             }
         }
-        throw new GeneralSecurityException("the private key does not belong to the first certificate");
+        throw new GeneralSecurityException(WRONG_KEY);
     }
 
     private static TlsStore.Format format(Optional<TlsStore.Format> configured, String contents) throws IOException {
-        int lastBlock = contents.lastIndexOf("-----BEGIN");
+        int lastBlock = contents.lastIndexOf(PEM_START);
         if (lastBlock >= 0 && !contents.substring(lastBlock).matches("(?s).*-----END [^-]+-----.*")) {
             throw new IOException("the file ends inside a PEM block");
+        }
+        if (lastBlock >= 0 && configured.equals(Optional.of(TlsStore.Format.PKCS12))) {
+            throw new IOException("the file is PEM, but the configured type is not");
         }
         return configured.orElse(contents.isEmpty() || lastBlock >= 0 ? TlsStore.Format.PEM : TlsStore.Format.PKCS12);
     }
@@ -172,7 +206,7 @@ final class TlsFiles {
             byte[] bytes = file.isEmpty() ? new byte[0] : SystemSeam.readFile(file.get(), FILE_BYTES_MAX);
             // An editor may have saved a PEM file as UTF-16.
             String text = TypedText.decode(bytes);
-            return text.contains("-----BEGIN") ? text : new String(bytes, StandardCharsets.ISO_8859_1);
+            return text.contains(PEM_START) ? text : new String(bytes, StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             throw new IllegalArgumentException(
                     key + " cannot be read: file=" + file.get().toAbsolutePath() + ", cause="
@@ -181,11 +215,11 @@ final class TlsFiles {
         }
     }
 
-    private static IllegalArgumentException unusable(String key, Optional<Path> file, Exception cause) {
+    private static IllegalArgumentException unusable(String key, Optional<Path> file, Exception cause, String advice) {
         return new IllegalArgumentException(
                 key + " cannot be used: file=" + file.map(Path::toString).orElse("the JDK's default") + ", cause="
                         + (cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage())
-                        + "; check its contents, format and password",
+                        + "; " + advice,
                 cause);
     }
 }

@@ -13,12 +13,16 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +106,56 @@ class TlsEnginesTest {
                 .keyFile(Files.writeString(directory.resolve("tls.key"), key(both)))
                 .build();
         assertEquals("CN=broker", handshake(client, TlsEngines.ofBroker(config)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RSA", "EC"})
+    void shouldConvertATraditionalKey(String algorithm) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+        generator.initialize(algorithm.equals("RSA") ? 1024 : 256);
+        KeyPair pair = generator.generateKeyPair();
+        byte[] pkcs8 = pair.getPrivate().getEncoded();
+        String key = PemConversion.block(
+                algorithm + " PRIVATE KEY",
+                PrivateKeyInfo.getInstance(pkcs8).getPrivateKey().getOctets());
+        String certificate = ca.certify("old", pair.getPublic(), List.of("localhost"), Duration.ofDays(1));
+        Path file = Files.writeString(directory.resolve("old.pem"), (key + certificate).replace("\n", "\r\n"));
+        SecurityConfig config = trusting().keyStore(file).build();
+        assertEquals("CN=old", handshake(client, TlsEngines.ofBroker(config)));
+        Files.writeString(file, certificate(Files.readString(ca.issue("other"))) + key);
+        assertUnusable(config, "does not belong");
+    }
+
+    @Test
+    void shouldTrustADerCertificate() throws IOException {
+        byte[] der =
+                Base64.getMimeDecoder().decode(Files.readString(ca.trustStore()).replaceAll("-----.*-----", ""));
+        Path file = Files.write(directory.resolve("ca.cer"), der);
+        TlsEngines trusting = TlsEngines.ofClient(trusting().trustStore(file).build());
+        assertEquals(
+                "CN=a", handshake(trusting, TlsEngines.ofBroker(ca.config("a").build())));
+    }
+
+    @Test
+    void shouldSayHowToCorrectAPemFile() throws IOException {
+        Path file = ca.issue("broker");
+        String both = Files.readString(file);
+        SecurityConfig.Builder config = trusting().keyStore(file);
+        Map<String, String> advice = Map.of(
+                certificate(both),
+                "ssl.key.location",
+                Files.readString(ca.trustStore()) + both,
+                "put the key's certificate first",
+                both.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY"),
+                "ssl.key.password",
+                both.replace("PRIVATE KEY", "EC PRIVATE KEY")
+                        .replaceFirst("\n", "\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\n"),
+                "openssl pkcs8 -topk8");
+        for (var contents : advice.entrySet()) {
+            Files.writeString(file, contents.getKey());
+            assertUnusable(config.build(), contents.getValue());
+        }
+        assertUnusable(config.keyStoreType(TlsStore.Format.PKCS12).build(), "the file is PEM");
     }
 
     @ParameterizedTest
