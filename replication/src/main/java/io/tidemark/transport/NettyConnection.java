@@ -506,7 +506,7 @@ final class NettyConnection implements RawConnection, FrameSink {
         } else {
             decrypted.wrap(bytes.array());
             assembler.onBytes(decrypted, bytes.arrayOffset() + bytes.readerIndex(), bytes.readableBytes());
-            // Do not keep a block of the pool alive.
+            // Do not keep the array alive.
             decrypted.wrap(0, 0);
         }
         updateMemory();

@@ -63,6 +63,7 @@ public final class NettyTransport implements Transport {
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
     private final ChunkPool chunks = new ChunkPool(allocator);
     private final ReceiveBuffer receiveBuffer = new ReceiveBuffer(allocator);
+    private final RecordAllocator recordAllocator = new RecordAllocator();
     private final ManualIoEventLoop loop;
     private final HostResolver resolver;
     private final TlsEngines tls;
@@ -469,6 +470,10 @@ public final class NettyTransport implements Transport {
 
     ChunkPool chunks() {
         return chunks;
+    }
+
+    RecordAllocator recordAllocator() {
+        return recordAllocator;
     }
 
     /** Returns the bytes of the current read. */

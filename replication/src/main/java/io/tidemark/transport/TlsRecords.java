@@ -32,6 +32,7 @@ final class TlsRecords extends ChannelDuplexHandler {
     private ChunkPool pool;
     private @Nullable ByteBuf incoming;
     private @Nullable ByteBuf outgoing;
+    private int incomingBytes;
     private int chunksInFlight;
     private int handshakeBytes;
     private boolean isEstablished;
@@ -69,12 +70,12 @@ final class TlsRecords extends ChannelDuplexHandler {
         try {
             while (bytes.isReadable() && context.channel().isOpen()) {
                 if (incoming != null) {
-                    incoming.writeBytes(bytes, Math.min(bytes.readableBytes(), incoming.writableBytes()));
+                    incoming.writeBytes(bytes, Math.min(bytes.readableBytes(), incomingBytes - incoming.writerIndex()));
                 } else if (!header.put(bytes.readByte()).hasRemaining()) {
                     incoming = beginRecord(context);
                 }
                 final ByteBuf record = incoming;
-                if (record != null && !record.isWritable()) {
+                if (record != null && record.writerIndex() == incomingBytes) {
                     incoming = null;
                     context.fireChannelRead(record);
                 }
@@ -93,11 +94,12 @@ final class TlsRecords extends ChannelDuplexHandler {
         if (isEstablished && header.get(0) == HANDSHAKE) {
             throw new SSLException("renegotiation is not supported");
         }
-        handshakeBytes += isEstablished ? 0 : HEADER_BYTES + bodyBytes;
+        incomingBytes = HEADER_BYTES + bodyBytes;
+        handshakeBytes += isEstablished ? 0 : incomingBytes;
         if (handshakeBytes > HANDSHAKE_BYTES_MAX || chunksInFlight > CHUNKS_IN_FLIGHT_MAX) {
             throw new SSLException("the peer sent too many handshake messages");
         }
-        return context.alloc().heapBuffer(HEADER_BYTES + bodyBytes).writeBytes(header.array());
+        return context.alloc().heapBuffer(incomingBytes).writeBytes(header.array());
     }
 
     @Override

@@ -69,9 +69,9 @@ final class TlsSendQueue {
             FIRST_RECORDS_LEFT.decrementAndGet();
         }
         final ByteBuf record = context.alloc().heapBuffer(bytesMax);
-        while (record.isWritable() && !queue.isEmpty()) {
+        while (record.writerIndex() < bytesMax && !queue.isEmpty()) {
             final ByteBuf first = (ByteBuf) queue.current();
-            record.writeBytes(first, Math.min(first.readableBytes(), record.writableBytes()));
+            record.writeBytes(first, Math.min(first.readableBytes(), bytesMax - record.writerIndex()));
             if (!first.isReadable()) {
                 queue.remove().trySuccess();
             }

@@ -1,7 +1,5 @@
 package io.tidemark.transport;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFuture;
@@ -19,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  * and the connection. Owned by the thread of the channel's current transport.
  */
 final class TlsSession extends ChannelDuplexHandler {
-    /** Eight heap arenas that grow by 256 KiB, without thread caches. Shared, because buffers move with a handover. */
-    private static final ByteBufAllocator HEAP = new PooledByteBufAllocator(false, 8, 0, 8192, 5, 0, 0, false);
-
     private final Channel channel;
     private final SSLEngine engine;
     private final TlsRecords records;
@@ -47,7 +42,7 @@ final class TlsSession extends ChannelDuplexHandler {
         handler.setHandshakeTimeoutMillis(timeoutMs);
         // The send queue already fills records.
         handler.setWrapDataSize(0);
-        channel.config().setAllocator(HEAP);
+        channel.config().setAllocator(transport.recordAllocator());
         // A client's SslHandler writes as soon as it is added.
         channel.pipeline().addFirst(this).addFirst("records", records).addAfter("records", "ssl", handler);
     }
@@ -62,7 +57,7 @@ final class TlsSession extends ChannelDuplexHandler {
         connection = nextConnection;
         queue = null;
         records.usePool(nextTransport.chunks());
-        channel.config().setAllocator(HEAP);
+        channel.config().setAllocator(transport.recordAllocator());
     }
 
     @Nullable
