@@ -294,13 +294,15 @@ final class BrokerLifecycle {
         } catch (IllegalArgumentException unusable) {
             throw new BrokerStartException(String.valueOf(unusable.getMessage()), unusable);
         }
-        if (!security.admitsAnonymous()
-                && !security.hasIdentity()
-                && !config.coordination().startsWith("local:")) {
+        boolean hasPeers = !config.coordination().startsWith("local:");
+        if (hasPeers && !security.admitsAnonymous() && !security.hasIdentity()) {
             throw new BrokerStartException(
                     "brokers that require authentication would reject each other; set sasl.username"
                             + " and its password with a SASL protocol, or ssl.client.auth,"
                             + " or security.allow.anonymous=true");
+        }
+        if (hasPeers) {
+            security.warnIfNotABroker();
         }
         if (!config.security().equals(SecurityConfig.none())) {
             securityThread = SecurityReloader.start(threadName("security"), security);

@@ -1,10 +1,13 @@
 package io.tidemark.security.internal;
 
 import io.tidemark.security.ClientAuth;
+import io.tidemark.security.Principal;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.text.LogText;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,6 +115,25 @@ public final class BrokerSecurity {
                             + " require it with sasl.credentials.file or ssl.client.auth (see docs/SECURITY.md)",
                     bound.getHostString(),
                     bound.getPort());
+        }
+    }
+
+    /** Logs a warning if brokers with the same settings would not let this one replicate. */
+    public void warnIfNotABroker() {
+        Set<String> own = Set.of(Principal.ANONYMOUS.name());
+        if (login != null) {
+            own = Set.of(login.current().user());
+        } else if (hasIdentity()) {
+            own = tls.ownSubjects();
+        }
+        if (own.stream().noneMatch(name -> !name.isEmpty() && access.mayActAsBroker(new Principal(name)))) {
+            LOG.warn(
+                    "brokers with the same settings will reject this one: principal={}, broker.users={}; {}",
+                    LogText.escape(String.join(";", own)),
+                    LogText.escape(String.join(";", config.brokerUsers())),
+                    hasIdentity()
+                            ? "add the principal to broker.users, after a semicolon"
+                            : "give it an identity with ssl.client.auth or sasl.username");
         }
     }
 

@@ -3,6 +3,8 @@ package io.tidemark.security.internal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.internal.CapturedLog;
+import io.tidemark.coordination.Secret;
+import io.tidemark.security.ClientAuth;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
@@ -34,6 +36,28 @@ class BrokerLoginsTest {
             users.reload();
             assertEquals(List.of("app"), users.current().names());
             assertEquals(3, log.remaining().size(), log.remaining()::toString);
+        }
+    }
+
+    @Test
+    void shouldWarnOnlyIfItsPeersWouldRejectTheBroker() {
+        SecurityConfig.Builder login =
+                SecurityConfig.builder().credentialsFile(file).login("app", Secret.of("x"));
+        SecurityConfig.Builder tls =
+                DevelopmentCa.create(file.resolveSibling("ca")).config("a");
+        try (CapturedLog log = new CapturedLog(BrokerSecurity.class)) {
+            BrokerSecurity.none().warnIfNotABroker();
+            BrokerSecurity.open(login.build()).warnIfNotABroker();
+            BrokerSecurity.open(tls.build()).warnIfNotABroker();
+            BrokerSecurity.open(tls.clientAuth(ClientAuth.REQUIRED).build()).warnIfNotABroker();
+            assertEquals(List.of(), log.remaining());
+            BrokerSecurity.open(login.brokerUsers(List.of("other")).build()).warnIfNotABroker();
+            BrokerSecurity.open(tls.brokerUsers(List.of("CN=a,CN=b")).build()).warnIfNotABroker();
+            BrokerSecurity.open(tls.brokerUsers(List.of("CN=a"))
+                            .clientAuth(ClientAuth.NONE)
+                            .build())
+                    .warnIfNotABroker();
+            assertEquals(3, log.remaining().size());
         }
     }
 
