@@ -27,6 +27,9 @@ final class AccessRules implements Authorizer {
     private static final Pattern FIELD =
             Pattern.compile("(?:\"((?:[^\"]++|\"\")*+)\"|((?:,\\s*+|[^\\s\",]++)++))(?:\\s++|$)");
 
+    /** As a name, this would be valid but match nothing. A certificate subject has an equals sign before any comma. */
+    private static final Pattern LIST_OR_QUOTED = Pattern.compile("[^=]*,.*|.*(?<!\\\\);.*|['\u2018\u201C\u201E].*");
+
     private record Rule(Set<Right> rights, ResourceType type, String name) {}
 
     /** The rules of one principal. */
@@ -56,7 +59,12 @@ final class AccessRules implements Authorizer {
         Matcher field = FIELD.matcher(line);
         for (int at = 0; at < line.length() && line.charAt(at) != '#'; at = field.end()) {
             require(field.region(at, line.length()).lookingAt(), "quotes must enclose a whole field; " + SYNTAX);
-            fields.add(field.group(1) == null ? field.group(2) : field.group(1).replace("\"\"", "\""));
+            String word = field.group(2);
+            require(
+                    word == null || !LIST_OR_QUOTED.matcher(word).matches() || fields.size() == 1,
+                    "write one name per field, and put a name with a comma, semicolon or quote in straight double"
+                            + " quotes: found=" + word);
+            fields.add(word == null ? field.group(1).replace("\"\"", "\"") : word);
         }
         return fields;
     }

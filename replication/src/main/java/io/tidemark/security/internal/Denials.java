@@ -15,6 +15,6 @@ public final class Denials {
                 ? "resource=cluster"
                 : type.name().toLowerCase(Locale.ROOT) + "=" + LogText.escape(name);
         return "not authorized: principal=" + LogText.escape(principal) + ", right=" + right + ", " + resource
-                + (right == Right.DESCRIBE ? "; grant READ, WRITE or ADMIN, each of which includes DESCRIBE" : "");
+                + (right == Right.DESCRIBE ? "; grant DESCRIBE, or another right, which includes it" : "");
     }
 }

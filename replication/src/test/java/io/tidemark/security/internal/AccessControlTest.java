@@ -59,6 +59,7 @@ public class AccessControlTest {
                 User:alice  READ, write  topic  orders   # comment
                 alice       read         group  "my ""own"" #1*"
                 *           read         topic  public.*
+                "a,b"       read         group  "g;h"
                 ANONYMOUS   write        topic  inbox
                 "CN = Jo Doe, O=Acme"  all  cluster
                 """);
@@ -68,6 +69,7 @@ public class AccessControlTest {
         assertFalse(rules.allows(ALICE, READ, GROUP, "orders"));
         assertFalse(rules.allows(new Principal("Alice"), READ, TOPIC, "orders"));
         assertTrue(rules.allows(ALICE, READ, GROUP, "my \"own\" #12"));
+        assertTrue(rules.allows(new Principal("a,b"), READ, GROUP, "g;h"));
         assertTrue(rules.allows(ALICE, READ, TOPIC, "public.news"));
         assertFalse(rules.allows(ALICE, READ, TOPIC, "public"));
         assertFalse(rules.allows(Principal.ANONYMOUS, READ, TOPIC, "public.news"));
@@ -90,6 +92,14 @@ public class AccessControlTest {
                 "\"a read topic t",
                 "User: read topic t",
                 "a* read topic t",
+                "a,b read topic t",
+                "CN=a;CN=b read topic t",
+                "a read group g, h",
+                "a read group g;",
+                "'a' read topic t",
+                "a read group \u201Cg\u201D",
+                "/O=Acme/CN=a read topic t",
+                "subject=CN=a,O=Acme read topic t",
                 "a read group \"\"",
                 "\uFFFD read topic t"
             })
@@ -136,6 +146,14 @@ public class AccessControlTest {
         }
         keys.setProperty("super.users", "User:a,User:b");
         assertThrows(IllegalArgumentException.class, () -> SecurityConfig.from(keys));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"CN=a;CN=b\"", "'root'", "User:/O=Acme/CN=a"})
+    void shouldRejectASuperUserThatMatchesNoCaller(String name) {
+        SecurityConfig config =
+                SecurityConfig.builder().superUsers(List.of(name)).build();
+        assertThrows(IllegalArgumentException.class, () -> new AccessControl(config, Set.of()));
     }
 
     @Test
