@@ -3,6 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
@@ -66,7 +67,12 @@ class StandaloneLogRunnerTest {
                 store, LogConfig.builder().segmentBytes(1 << 20).build(), true);
         log.append(new byte[10]);
         disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new OutOfMemoryError("injected"));
-        log.flush();
+        try {
+            // Makes another checkpoint due, in case the first has been written.
+            log.flush();
+        } catch (final StorageException e) {
+            assertTrue(log.isFailed(), e::toString);
+        }
         while (!log.isFailed()) {
             Thread.onSpinWait();
         }
