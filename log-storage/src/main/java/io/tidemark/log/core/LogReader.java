@@ -130,7 +130,8 @@ public final class LogReader {
     private static boolean take(
             Segment segment, MappedFile mapping, int from, int maxBytes, long bound, LogSlice into) {
         final DirectBuffer buffer = mapping.buffer();
-        final int size = segment.size();
+        // A writer may have opened the segment and appended since this read-only mapping was acquired.
+        final int size = Math.min(segment.size(), buffer.capacity());
         final long target = from + (long) maxBytes;
         int at = from;
         long nextOffset = Log.NO_OFFSET;
