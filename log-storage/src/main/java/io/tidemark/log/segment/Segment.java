@@ -49,6 +49,9 @@ public final class Segment {
     private volatile boolean sealed;
     private boolean pinned;
     private boolean held;
+    /** Whether {@link #mapping} was installed by a writer. */
+    private boolean isWritable;
+
     private final List<MappedFile> replaced = new ArrayList<>(0);
 
     /**
@@ -152,6 +155,7 @@ public final class Segment {
                             + "; restore the file or fetch the log from another replica");
                 }
                 mapping = opened.map(bytes, false);
+                isWritable = false;
             } catch (final IOException e) {
                 throw new StorageException("segment cannot be mapped: file=" + path + "; check the disk", e);
             }
@@ -163,6 +167,7 @@ public final class Segment {
     synchronized void pin(MappedFile writable) {
         final MappedFile before = mapping;
         mapping = writable;
+        isWritable = true;
         pinned = true;
         if (before != null) {
             before.release();
@@ -437,10 +442,21 @@ public final class Segment {
         file.doubt(from, to);
     }
 
+    /**
+     * Makes the segment durable. After a roll, the writer's mapping is dropped first: an fsync write-protects each
+     * dirty mapped page and interrupts the process's other cores to do so, which costs several times the write itself.
+     */
     public void force() throws IOException {
         if (!sealed) {
+            if (hasUnusedWritableMapping()) {
+                evict();
+            }
             file.force();
         }
+    }
+
+    private synchronized boolean hasUnusedWritableMapping() {
+        return isWritable && !pinned;
     }
 
     /** Truncates what lies beyond the size, unless a mapping of another size may still show it. */
