@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.tidemark.log.codec.Compressor;
 import io.tidemark.log.format.BatchChecksum;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class BatchBuilder {
     /** Maximum number of records of one batch. */
     public static final int RECORDS_MAX = 1 << 20;
+
+    /** Non-negative values of this many bits take at most two bytes as a varint. */
+    private static final int SHORT_VARINT_BITS = 13;
 
     private final UnsafeBuffer buffer;
     private final BatchChecksum checksum = new BatchChecksum();
@@ -305,9 +309,32 @@ public final class BatchBuilder {
                 + varintSize(valueLength)
                 + Math.max(valueLength, 0)
                 + (headers == null ? 1 : varintSize(headers.count()) + headers.sizeInBytes());
+        if ((body | timestampDelta | recordCount) >>> SHORT_VARINT_BITS == 0) {
+            return putShortPrefix(body, (int) timestampDelta);
+        }
         final int at = putVarint(length, body);
         buffer.putByte(at, (byte) 0);
         return putVarint(putVarint(at + 1, timestampDelta), recordCount);
+    }
+
+    /** Writes length, attributes and both deltas with one store. {@link #sizeBound} covers its spare bytes. */
+    private int putShortPrefix(int body, int timestampDelta) {
+        final int timestampAt = shortVarintSize(body) + 1;
+        final int offsetAt = timestampAt + shortVarintSize(timestampDelta);
+        final long word = shortVarint(body)
+                | (shortVarint(timestampDelta) << (Byte.SIZE * timestampAt))
+                | (shortVarint(recordCount) << (Byte.SIZE * offsetAt));
+        final int end = length + offsetAt + shortVarintSize(recordCount);
+        buffer.putLong(length, word, LITTLE_ENDIAN);
+        return end;
+    }
+
+    private static long shortVarint(int value) {
+        return value < 64 ? value << 1 : (((value << 1) & 0x7f) | 0x80 | ((value >>> 6) << Byte.SIZE));
+    }
+
+    private static int shortVarintSize(int value) {
+        return value < 64 ? 1 : 2;
     }
 
     private void endRecord(int at, long timestamp, @Nullable RecordHeaders headers) {

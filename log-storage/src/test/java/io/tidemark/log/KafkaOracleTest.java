@@ -99,6 +99,26 @@ class KafkaOracleTest {
         assertKafkaReads(expected);
     }
 
+    // Record lengths, timestamp deltas and offset deltas on both sides of the limits of one-byte and two-byte varints.
+    @Test
+    void shouldEncodeRecordsLikeKafka() {
+        final long[] timestampDeltas = {0, 63, 64, 8191, 8192, -1, 1L << 40};
+        final BatchBuilder builder = new BatchBuilder(2 << 20);
+        final List<SimpleRecord> records = new ArrayList<>();
+        for (int i = 0; i < 8200; i++) {
+            final long timestamp = 1000 + timestampDeltas[i % timestampDeltas.length];
+            final byte[] value = i % 100 == 99 ? null : new byte[i < 140 ? 8175 + i / 7 : i % 71];
+            builder.append(timestamp, null, value);
+            records.add(new SimpleRecord(timestamp, value));
+        }
+        final byte[] encoded = new byte[builder.build(-1, (short) -1, -1)];
+        builder.buffer().getBytes(0, encoded);
+        assertEquals(
+                MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new))
+                        .buffer(),
+                ByteBuffer.wrap(encoded));
+    }
+
     private static void fill(Log log, int epoch, int count) {
         for (int i = 0; i < count; i++) {
             append(log, epoch, "filling-" + epoch + "-" + i + "-" + "x".repeat(40));
