@@ -18,10 +18,10 @@ import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
 import io.tidemark.log.store.StoreCleaner;
+import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
 import io.tidemark.log.store.StoreMaintenance;
 import io.tidemark.log.store.StoreMetadata;
-import io.tidemark.log.store.StoreOwner;
 import io.tidemark.log.store.StoreRecovery;
 import io.tidemark.log.store.StoreRetention;
 import io.tidemark.log.store.StoreScrubber;
@@ -76,7 +76,7 @@ public final class LogStore implements AutoCloseable {
     private final StoreScrubber scrubber;
     private final StoreCleaner cleaner;
     private final StoreClock clock;
-    private final StoreOwner owner;
+    private final StoreListeners listeners;
     private final OpenLogs logs = new OpenLogs();
     private final Set<TopicPartition> busy = ConcurrentHashMap.newKeySet();
     /** Held during a maintenance cycle, so that close cannot unlock the directory while one is running. */
@@ -104,8 +104,8 @@ public final class LogStore implements AutoCloseable {
         this.life = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
-        this.owner = new StoreOwner(logs, storeMetadata, writers, this::compact);
-        final StoreContext context = new StoreContext(owner, cleanup, reserve, clock);
+        this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact);
+        final StoreContext context = new StoreContext(listeners, cleanup, reserve, clock);
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
@@ -306,7 +306,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void onOwnerWork(Consumer<Log> listener) {
         Objects.requireNonNull(listener, "listener");
-        owner.onOwnerWork(listener);
+        listeners.onOwnerWork(listener);
     }
 
     /**
@@ -318,7 +318,7 @@ public final class LogStore implements AutoCloseable {
      */
     public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
         Objects.requireNonNull(listener, "listener");
-        owner.onDamage(listener);
+        listeners.onCorruption(listener);
     }
 
     /** Returns whether appends that need more disk space are being rejected because free space is low. */

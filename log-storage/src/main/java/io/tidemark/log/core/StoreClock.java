@@ -56,7 +56,7 @@ public final class StoreClock {
         return wallClockHistory.timeOf(wallMs, nowMs());
     }
 
-    public ClockCheckpoint note() {
+    public ClockCheckpoint checkpoint() {
         final long nanoTime = nanoClock.nanoTime();
         return new ClockCheckpoint(timeAt(nanoTime), nanoTime, wallClockHistory);
     }

@@ -88,7 +88,7 @@ public final class OffsetCheckpoints {
                 .toList();
     }
 
-    synchronized List<TopicPartition> noted() {
+    synchronized List<TopicPartition> checkpointed() {
         return List.copyOf(recoveryPoints.keySet());
     }
 

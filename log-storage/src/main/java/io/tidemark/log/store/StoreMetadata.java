@@ -96,7 +96,7 @@ public final class StoreMetadata {
         final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded;
         // A log that the store removed keeps a renamed directory until no checkpoint refers to it.
         final Set<String> movedAside = new LogDirectories(fileSystem, directory).movedAside();
-        for (final TopicPartition partition : isKilled ? offsets.noted() : offsets.withRecords()) {
+        for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords()) {
             final Path logDir = directory.resolve(partition.toString());
             final boolean isThere = fileSystem.isDirectory(logDir) || movedAside.contains(partition.toString());
             if (!isThere || hasNoTopicId(logDir)) {
@@ -153,7 +153,7 @@ public final class StoreMetadata {
 
     private void checkpointClock(long ageMaxMs) throws IOException {
         if (isRunning && clock.isCheckpointDue(state.clock(), ageMaxMs)) {
-            final StoreState next = state.with(clock.note());
+            final StoreState next = state.with(clock.checkpoint());
             try {
                 files.writeState(next);
             } catch (final NoSpaceException e) {
@@ -273,7 +273,7 @@ public final class StoreMetadata {
                 bootId,
                 mountId,
                 state.controllerEpoch(),
-                clock.note());
+                clock.checkpoint());
         offsets.beginRun();
         files.writeState(next);
         files.removeCleanStop();

@@ -11,15 +11,15 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /** The store's implementation of {@link StoreCallbacks}. Thread-safe. */
-public final class StoreOwner implements StoreCallbacks {
+public final class StoreListeners implements StoreCallbacks {
     private final OpenLogs logs;
     private final StoreMetadata storeMetadata;
     private final OpenWriters writers;
     private final Consumer<Log> compaction;
     private volatile Consumer<Log> ownerWorkListener = log -> {};
-    private volatile BiPredicate<Log, CorruptLogException> damageListener = (log, corruption) -> true;
+    private volatile BiPredicate<Log, CorruptLogException> corruptionListener = (log, corruption) -> true;
 
-    public StoreOwner(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction) {
+    public StoreListeners(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction) {
         this.logs = logs;
         this.storeMetadata = storeMetadata;
         this.writers = writers;
@@ -30,8 +30,8 @@ public final class StoreOwner implements StoreCallbacks {
         ownerWorkListener = listener;
     }
 
-    public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
-        damageListener = listener;
+    public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {
+        corruptionListener = listener;
     }
 
     @Override
@@ -72,7 +72,7 @@ public final class StoreOwner implements StoreCallbacks {
 
     @Override
     public boolean mustFail(Log log, CorruptLogException corruption) {
-        return damageListener.test(log, corruption);
+        return corruptionListener.test(log, corruption);
     }
 
     @Override
