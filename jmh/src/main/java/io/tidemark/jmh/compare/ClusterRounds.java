@@ -81,9 +81,8 @@ final class ClusterRounds {
     private static Duration warmup(ClusterType type) {
         return Duration.ofSeconds(
                 switch (type) {
-                    case TIDEMARK_LISTENER, KAFKA, TIDEMARK_TLS -> 70;
+                    case TIDEMARK_TCP, TIDEMARK_TLS, TIDEMARK_EMBEDDED, TIDEMARK_LISTENER, KAFKA -> 70;
                     case JRAFT -> 40;
-                    case TIDEMARK_TCP, TIDEMARK_EMBEDDED -> 48;
                     case TIDEMARK_ONE_JVM -> 18;
                     case AERON -> 12;
                 });

@@ -278,8 +278,8 @@ final class Rows {
                 "records/s",
                 Kind.RATE,
                 0.9,
-                score(OURS, jmh("ConsumerBenchmark.read", 6, 3, "client=tcp", "mode=group")),
-                score("no group", jmh("ConsumerBenchmark.read", 6, 3, "client=tcp", "mode=assign")));
+                score(OURS, jmh("ConsumerBenchmark.read", 24, 6, "client=tcp", "mode=group")),
+                score("no group", jmh("ConsumerBenchmark.read", 24, 6, "client=tcp", "mode=assign")));
     }
 
     private void partitions() {
