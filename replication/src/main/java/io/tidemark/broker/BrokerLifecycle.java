@@ -304,6 +304,7 @@ final class BrokerLifecycle {
         if (hasPeers) {
             security.warnIfNotABroker();
         }
+        security.warnIfSuperUsersHaveNoEffect();
         if (!config.security().equals(SecurityConfig.none())) {
             securityThread = SecurityReloader.start(threadName("security"), security);
         }

@@ -41,6 +41,10 @@ public final class AccessControl {
         checksBrokers = authorizer != null || !config.brokerUsers().isEmpty() || peersAuthenticate(config);
     }
 
+    boolean hasAuthorizer() {
+        return authorizer != null;
+    }
+
     /** False while security is being enabled, when some brokers still connect anonymously. */
     private static boolean peersAuthenticate(SecurityConfig config) {
         return !config.allowAnonymous() || (config.clientAuth() != ClientAuth.NONE && !config.allowPlaintext());

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a broker has loaded from its {@link SecurityConfig}. Thread-safe; only opening and reloading block. */
+/** A broker's loaded certificates, users and access rules. Thread-safe; only opening and reloading block. */
 public final class BrokerSecurity {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSecurity.class);
 
@@ -56,7 +56,7 @@ public final class BrokerSecurity {
         boolean asksForCertificates = config.clientAuth() != ClientAuth.NONE;
         if (config.keyStore().isEmpty()
                 && (usesTls || asksForCertificates || config.trustStore().isPresent())) {
-            problems.add("a broker needs ssl.keystore.location to use TLS");
+            problems.add("a broker needs ssl.keystore.location to use TLS; for plaintext, remove every ssl.* key");
         }
         if (config.keyStore().isPresent() && !usesTls && !config.allowPlaintext()) {
             problems.add("brokers that require TLS would reject each other: security.inter.broker.protocol="
@@ -115,6 +115,14 @@ public final class BrokerSecurity {
                             + " require it with sasl.credentials.file or ssl.client.auth (see docs/SECURITY.md)",
                     bound.getHostString(),
                     bound.getPort());
+        }
+    }
+
+    /** Logs a warning if super users are listed although every client has all rights. */
+    public void warnIfSuperUsersHaveNoEffect() {
+        if (!config.superUsers().isEmpty() && !access.hasAuthorizer()) {
+            LOG.warn("super.users has no effect, because every client has all rights without an authorizer;"
+                    + " set authorizer.rules.file to deny other clients");
         }
     }
 

@@ -62,6 +62,19 @@ class BrokerLoginsTest {
     }
 
     @Test
+    void shouldWarnOfSuperUsersWithoutAnAuthorizer() throws IOException {
+        SecurityConfig.Builder config = SecurityConfig.builder().superUsers(List.of("admin"));
+        try (CapturedLog log = new CapturedLog(BrokerSecurity.class)) {
+            BrokerSecurity.none().warnIfSuperUsersHaveNoEffect();
+            BrokerSecurity.open(config.build()).warnIfSuperUsersHaveNoEffect();
+            BrokerSecurity.open(config.rulesFile(Files.createFile(file.resolveSibling("rules")))
+                            .build())
+                    .warnIfSuperUsersHaveNoEffect();
+            assertEquals(1, log.remaining().size());
+        }
+    }
+
+    @Test
     void shouldWarnOnlyIfAnonymousPeersCanConnectFromOtherHosts() {
         InetSocketAddress wildcard = new InetSocketAddress(9092);
         SecurityConfig.Builder config = SecurityConfig.builder().credentialsFile(file);
