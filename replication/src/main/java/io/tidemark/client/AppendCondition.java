@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * What must hold at the leader for {@link Producer#appendIf} to store its records. Immutable.
+ * The condition that must hold at the leader for {@link Producer#appendIf} to store its records. Immutable.
  *
  * <pre>{@code
  * AppendCondition.inLeaderEpoch(leadership.leaderEpoch()).withTopicId(leadership.topicId())

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What a lane publishes for metrics. The lane writes, and any thread reads without waiting for it. */
+/** A lane's published metrics. The lane writes, and any thread reads without waiting for it. */
 final class LaneMetrics {
     private final Traffic total = new Traffic();
     private final Counter produceErrors = new Counter();

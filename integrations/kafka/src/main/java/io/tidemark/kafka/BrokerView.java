@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What handlers know about their broker and its cluster. Listener thread only. */
+/** The handlers' view of their broker and its cluster. Listener thread only. */
 final class BrokerView {
     private final ProtocolListener.Context context;
     private final Endpoint endpoint;

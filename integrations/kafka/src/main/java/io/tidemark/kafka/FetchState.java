@@ -10,7 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a connection keeps from one Fetch to the next.
+ * The state that a connection keeps between Fetch requests.
  *
  * <p>A watch is a native read without records, parked at a partition's high watermark. It cannot be cancelled, so it
  * outlives its Fetch, and a partition has at most one. While it is parked, later Fetches need not read that partition.

@@ -64,7 +64,7 @@ final class FetchedPartition {
     }
 
     /** Takes the reply from a watch, and returns false unless a read would give the same. */
-    boolean answerFrom(@Nullable Offsets watched) {
+    boolean replyFrom(@Nullable Offsets watched) {
         if (watched == null
                 || position.offset() != watched.highWatermark()
                 || !matches(position.leaderEpoch(), watched)

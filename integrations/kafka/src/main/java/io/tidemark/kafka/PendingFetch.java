@@ -80,7 +80,7 @@ final class PendingFetch {
         int largestRead = 1;
         for (FetchedPartition partition : order) {
             largestRead = Math.max(largestRead, partition.remainingBytes());
-            if (!isDue && partition.answerFrom(state.watched(partition.id()))) {
+            if (!isDue && partition.replyFrom(state.watched(partition.id()))) {
                 watched.add(partition.id());
             } else {
                 unread.add(partition);

@@ -3,7 +3,7 @@ package io.tidemark.jmh.cluster;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/** What one thread sends to a new topic. The text form is {@code PACE:VALUE_BYTES:PARTITIONS:OPTION}. */
+/** The load that one thread sends to a new topic. The text form is {@code PACE:VALUE_BYTES:PARTITIONS:OPTION}. */
 public record Load(Pace pace, int valueBytes, int partitions, Option option) {
     /** When the next record is sent. */
     public enum Pace {

@@ -21,7 +21,7 @@ record ClusterHealth(String coordination, List<String> problems) {
         for (BrokerDescription broker : report.cluster().brokers()) {
             Map<String, Long> values = counters.get(broker.id());
             if (values == null) {
-                problems.add("a broker does not reply: broker=" + broker.id());
+                problems.add("cannot read a broker's state: broker=" + broker.id());
             } else if (values.getOrDefault("broker.failed", 0L) > 0) {
                 problems.add("a broker has failed: broker=" + broker.id());
             } else {

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a JVM holds after a garbage collection. Another process requests it through files in a shared directory.
+ * The resources of a JVM after a garbage collection. Another process requests them through files in a shared directory.
  *
  * @param descriptors open descriptors, or 0 without {@code /proc}. The first descriptor of each existing file is left
  *     out, because logs gain segments

@@ -81,7 +81,7 @@ class ClusterReportTest {
                         "unknown",
                         List.of(
                                 "a broker has failed: broker=1",
-                                "a broker does not reply: broker=2",
+                                "cannot read a broker's state: broker=2",
                                 "partitions need attention: offline=3",
                                 "partitions need attention: belowMinIsr=1",
                                 "partitions need attention: underReplicated=2")),
