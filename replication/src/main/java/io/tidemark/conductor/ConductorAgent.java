@@ -614,6 +614,8 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
         @Override
         public void reply(long connectionId, byte[] message) {
+            // The requester may next ask a lane for metadata, which must show the change that this reply confirms.
+            view.publish();
             lanes.reply(connectionId, message);
         }
 
