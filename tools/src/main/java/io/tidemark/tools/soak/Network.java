@@ -8,8 +8,6 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -26,7 +24,6 @@ final class Network implements AutoCloseable {
 
     private final List<Direction> blocked = new CopyOnWriteArrayList<>();
     private final List<LinkProxy> proxies = new CopyOnWriteArrayList<>();
-    private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
 
     /** Independent of the run's seed, so that two runs can share a seed and a machine. */
     private final Random random = new Random(Machine.nanoTime());
@@ -36,11 +33,7 @@ final class Network implements AutoCloseable {
 
     /** Returns a free port that this run does not use yet. */
     int newPort() {
-        int port;
-        do {
-            port = Ports.findFree(random);
-        } while (!ports.add(port));
-        return port;
+        return Ports.findFree(random);
     }
 
     LinkProxy proxyToBroker(int broker, int port) {

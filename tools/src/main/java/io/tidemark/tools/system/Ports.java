@@ -5,25 +5,30 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 
 /**
  * Finds loopback ports for servers that restart at the same address. The ports are below the ephemeral range, where a
- * reconnecting client could take the port while its server is down.
+ * reconnecting client could take the port while its server is down. Thread-safe.
  */
 public final class Ports {
     private static final int FIRST_PORT = 15_000;
     private static final int END_PORT = 32_000;
     private static final int ATTEMPTS_MAX = 200;
 
+    /** A port that was handed out looks free until its server has started, and again while it restarts. */
+    private static final Set<Integer> TRIED = ConcurrentHashMap.newKeySet();
+
     private Ports() {}
 
-    /** Returns a port that was free when it was probed. */
+    /** Returns a port that was free when it was probed, and never the same one twice in this process. */
     public static int findFree(RandomGenerator random) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             int port = random.nextInt(FIRST_PORT, END_PORT);
-            if (isFree(port)) {
+            if (TRIED.add(port) && isFree(port)) {
                 return port;
             }
         }

@@ -2,20 +2,21 @@ package io.tidemark.tools.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceProcess;
+import io.tidemark.tools.system.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.random.RandomGenerator;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
 /** A real ZooKeeper server and a real etcd server on the loopback interface. */
 final class CoordinationServers implements AutoCloseable {
-    private final int etcdPort = FreePorts.next();
+    private final int etcdPort = Ports.findFree(RandomGenerator.getDefault());
     private final ServiceProcess etcd;
     private final Path directory;
     private ServerCnxnFactory zooKeeper;
@@ -23,7 +24,7 @@ final class CoordinationServers implements AutoCloseable {
     CoordinationServers(Path directory) throws IOException, InterruptedException {
         this.directory = directory;
         String client = "http://127.0.0.1:" + etcdPort;
-        String peer = "http://127.0.0.1:" + FreePorts.next();
+        String peer = "http://127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
         etcd = new ServiceProcess(
                 List.of(
                         "etcd",
