@@ -27,6 +27,7 @@ final class ClusterLoad {
     record Plan(String topic, Duration duration, int recordBytes, int inFlight, Acks acks) {}
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration FIRST_RECORD_TIMEOUT = Duration.ofSeconds(30);
     private static final int SIGNIFICANT_DIGITS = 3;
 
     private final Client client;
@@ -100,13 +101,14 @@ final class ClusterLoad {
         }
     }
 
-    /** Reads until the last record or the deadline. */
+    /** Reads until the last record or the deadline, but waits longer for the first record: a rate needs one. */
     private long consume(long available) {
         long endNs = Machine.nanoTime() + plan.duration().toNanos();
         long read = 0;
         try (Consumer consumer = client.consumer()) {
             consumer.assign(plan.topic());
             consumer.seekToBeginning();
+            read += consumer.poll(FIRST_RECORD_TIMEOUT, record -> {});
             while (read < available && Machine.nanoTime() - endNs < 0) {
                 read += consumer.poll(POLL_TIMEOUT, record -> {});
             }
