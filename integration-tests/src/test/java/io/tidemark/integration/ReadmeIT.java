@@ -80,7 +80,7 @@ final class ReadmeIT {
                 .filter(line -> line.matches("(echo .* \\| )?\\./tidemark .*"))
                 .map(line -> line.replace("/tmp/", "./")
                         .replace("--port 9092", "--port 0")
-                        .replace("tidemark demo", "tidemark demo --records 5000")
+                        .replace("tidemark demo", "tidemark demo --records 20000")
                         .replaceAll("--(seconds|seeds) \\d+", "--$1 1")
                         // One that a scenario detects. MutantTest runs them all.
                         .replace("--mutant all", "--mutant high-watermark-over-stored-isr-only"))

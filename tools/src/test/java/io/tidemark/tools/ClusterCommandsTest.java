@@ -310,7 +310,8 @@ class ClusterCommandsTest {
                 root.resolve("broker-1").toString());
         Path file = Files.writeString(root.resolve("file"), "x");
         assertOneLine(broker(file.resolve("below"), "local:"), file.toString());
-        assertOneLine(broker(data, "zk://127.0.0.1:1/x", "--set", "start.timeout.ms=2000"), "127.0.0.1:1");
+        // The timeout also covers loading ZooKeeper's client and starting the lanes, which time out with another text.
+        assertOneLine(broker(data, "zk://127.0.0.1:1/x", "--set", "start.timeout.ms=6000"), "127.0.0.1:1");
     }
 
     @Test

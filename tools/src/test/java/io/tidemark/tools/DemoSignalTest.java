@@ -19,9 +19,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A signalled demo leaves no processes and, except after SIGKILL, no directories. */
-@Timeout(180)
+@Timeout(300)
 class DemoSignalTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** The demo, its ZooKeeper server and its brokers start one after another. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     @TempDir
     Path root = Path.of("");

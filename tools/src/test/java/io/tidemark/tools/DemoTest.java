@@ -174,7 +174,13 @@ class DemoTest {
             String address = server.awaitLine(ZooKeeperCommand.READY, Duration.ofSeconds(60));
 
             CommandRun run = CommandRun.of(
-                    "demo", "--brokers", "1", "--records", "5000", "--coordination", "zk://" + address + "/some/where");
+                    "demo",
+                    "--brokers",
+                    "1",
+                    "--records",
+                    Integer.toString(RECORDS),
+                    "--coordination",
+                    "zk://" + address + "/some/where");
 
             assertEquals(0, run.exitCode(), run.describe());
             ZooKeeper client = new ZooKeeper(address, 10_000, event -> {});

@@ -61,8 +61,12 @@ class RestoredStoreTest {
         Broker stale = start(2);
         createTopic(complete, "t", 1, 2);
         assertEquals(0, send(complete, "before"));
+        // The broker writes checkpoints in the background. One that follows the backup would reveal the restore.
+        Path checkpoint = awaitSecondCheckpoint(2);
+        byte[] beforeBackup = Files.readAllBytes(checkpoint);
         backUp();
         stale.abort();
+        Files.write(checkpoint, beforeBackup);
         assertEquals(1, send(complete, "after"));
         complete.close();
         serve(backEnd, "backup");
@@ -93,9 +97,8 @@ class RestoredStoreTest {
         serve("etcd", "live");
         Broker broker = start(1);
         backUp();
-        Path checkpoint = root.resolve("b1/tidemark.metadata-checkpoint");
         createTopic(broker, "t", 1);
-        Machine.await("a second checkpoint", WAIT, () -> isPastFirst(checkpoint), () -> "");
+        awaitSecondCheckpoint(1);
 
         serve("etcd", "backup");
 
@@ -112,11 +115,7 @@ class RestoredStoreTest {
         uri = "local:" + root.resolve("live");
         try (Broker broker = start(1)) {
             createTopic(broker, "t", 1);
-            Machine.await(
-                    "a second checkpoint",
-                    WAIT,
-                    () -> isPastFirst(root.resolve("b1/tidemark.metadata-checkpoint")),
-                    () -> "");
+            awaitSecondCheckpoint(1);
             backUp();
             assertEquals(0, send(broker, "old"));
         }
@@ -125,6 +124,13 @@ class RestoredStoreTest {
         uri = "local:" + root.resolve("backup");
 
         assertEquals(1, send(start(1), "new"));
+    }
+
+    /** Returns the checkpoint's file. */
+    private Path awaitSecondCheckpoint(int broker) {
+        Path file = root.resolve("b" + broker + "/tidemark.metadata-checkpoint");
+        Machine.await("a second checkpoint", WAIT, () -> isPastFirst(file), file::toString);
+        return file;
     }
 
     private static boolean isPastFirst(Path checkpoint) {
@@ -156,6 +162,11 @@ class RestoredStoreTest {
 
     private static void createTopic(Broker broker, String name, Integer... replicas) {
         try (Client client = Client.connect(broker.address())) {
+            Machine.await(
+                    "the registrations to reach the controller",
+                    WAIT,
+                    () -> client.admin().describeCluster().brokers().size() == replicas.length,
+                    () -> "");
             client.admin()
                     .createTopic(NewTopic.builder(name)
                             .assignment(List.of(List.of(replicas)))

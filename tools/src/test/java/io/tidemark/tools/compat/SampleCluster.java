@@ -90,6 +90,9 @@ final class SampleCluster implements AutoCloseable {
         }
         Client client = Client.connect(address());
         closers.push(client::close);
+        Await.until(
+                () -> "all brokers",
+                () -> client.admin().describeCluster().brokers().size() == brokers.size());
         return client;
     }
 
