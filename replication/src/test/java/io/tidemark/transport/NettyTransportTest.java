@@ -16,11 +16,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -165,11 +165,13 @@ class NettyTransportTest {
     @Test
     void shouldReportARefusedConnection() throws IOException {
         int port;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = socket.getLocalPort();
+        // A port that is bound but does not listen refuses connections, and no other test can take it.
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            port = reserved.getLocalPort();
+            transport.connect("127.0.0.1", port, TIMEOUT_NS, client);
+            until(client::isClosed);
         }
-        transport.connect("127.0.0.1", port, TIMEOUT_NS, client);
-        until(client::isClosed);
         assertEquals(List.of("closed"), client.events);
         Throwable cause = assertInstanceOf(ConnectionRefusedException.class, client.cause);
         assertEquals("connection refused: address=127.0.0.1:" + port, cause.getMessage());
@@ -431,13 +433,18 @@ class NettyTransportTest {
     @Test
     void shouldLeaveNothingBehind() {
         openUseClose();
-        int threads = Thread.activeCount();
+        Set<Thread> threads = Thread.getAllStackTraces().keySet();
         int descriptors = descriptors();
         for (int i = 0; i < 20; i++) {
             openUseClose();
         }
-        assertEquals(threads, Thread.activeCount());
-        assertEquals(descriptors, descriptors());
+        // Threads and descriptors of earlier tests may end meanwhile, and the JVM opens files briefly.
+        assertEquals(
+                List.of(),
+                Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> !threads.contains(thread))
+                        .toList());
+        until(() -> descriptors() <= descriptors);
     }
 
     private void openUseClose() {

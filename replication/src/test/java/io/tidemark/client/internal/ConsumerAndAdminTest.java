@@ -23,12 +23,16 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.wire.ErrorCode;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,9 +44,7 @@ class ConsumerAndAdminTest {
 
     private final FakeCluster cluster = new FakeCluster(2);
     private final List<FakePartition> topic = cluster.createTopic("t", 2);
-    private final Client client = Client.connect(
-            cluster.addresses(),
-            ClientConfig.builder().requestTimeout(Duration.ofSeconds(5)).build());
+    private final Client client = Client.connect(cluster.addresses());
 
     @AfterEach
     void close() {
@@ -284,22 +286,27 @@ class ConsumerAndAdminTest {
 
     // The error names the addresses and the timeout, and no thread is leaked.
     @Test
-    void shouldNameTheAddressesThatCannotBeReached() {
-        final String address = cluster.address(1);
-        client.close();
-        cluster.close();
-        final BrokersUnreachableException unreachable = assertThrows(
-                BrokersUnreachableException.class,
-                () -> Client.connect(
-                        address,
-                        ClientConfig.builder()
-                                .connectTimeout(Duration.ofMillis(300))
-                                .build()));
-        assertTrue(
-                String.valueOf(unreachable.getMessage())
-                        .startsWith("no broker replied: addresses=[" + address + "], connectTimeoutMs=300, failures=["
-                                + address + ": connection refused"),
-                unreachable.getMessage());
+    void shouldNameTheAddressesThatCannotBeReached() throws IOException {
+        // A port that is bound but does not listen refuses connections, and no other test can take it.
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            final String address = "127.0.0.1:" + reserved.getLocalPort();
+            // Time passes only while the client runs, so it cannot expire before the first attempt.
+            final AtomicLong nowNs = new AtomicLong();
+            final BrokersUnreachableException unreachable = assertThrows(
+                    BrokersUnreachableException.class,
+                    () -> ClientClock.connect(
+                            address,
+                            ClientConfig.builder()
+                                    .connectTimeout(Duration.ofMillis(300))
+                                    .build(),
+                            () -> nowNs.addAndGet(10_000_000)));
+            assertTrue(
+                    String.valueOf(unreachable.getMessage())
+                            .startsWith("no broker replied: addresses=[" + address
+                                    + "], connectTimeoutMs=300, failures=[" + address + ": connection refused"),
+                    unreachable.getMessage());
+        }
         assertThrows(IllegalArgumentException.class, () -> Client.connect("no port"));
         assertThrows(IllegalArgumentException.class, () -> Client.connect(""));
     }

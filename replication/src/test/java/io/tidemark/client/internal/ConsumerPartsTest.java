@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -68,15 +70,21 @@ class ConsumerPartsTest {
     }
 
     @Test
-    void shouldWarnWhileNoBrokerIsReachable() throws InterruptedException {
+    void shouldWarnWhileNoBrokerIsReachable() {
+        ClientClock clock = new ClientClock();
         FakeCluster cluster = new FakeCluster(1);
         cluster.createTopic("t", 1);
         try (CapturedLog log = new CapturedLog(Fetcher.class);
-                Client client = Client.connect(cluster.addresses())) {
+                Client client = ClientClock.connect(
+                        cluster.addresses(), ClientConfig.builder().build(), clock)) {
             Consumer consumer = client.consumer();
             consumer.assign("t");
             cluster.close();
-            log.await("the consumer cannot read and keeps trying: topic=t, partition=0");
+            String text = "the consumer cannot read and keeps trying: topic=t, partition=0";
+            Await.until(() -> text, () -> {
+                clock.advance(Duration.ofMillis(100));
+                return log.remaining().stream().anyMatch(line -> line.contains(text));
+            });
             assertEquals(List.of(), consumer.poll(Duration.ZERO));
         }
     }

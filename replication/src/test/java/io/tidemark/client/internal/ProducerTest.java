@@ -40,11 +40,16 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProducerTest {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(40);
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(60);
+
+    private final ClientClock clock = new ClientClock();
     private final FakeCluster cluster = new FakeCluster(2);
     private final List<FakePartition> topic = cluster.createTopic("t", 3);
-    private final Client client = Client.connect(
+    private final Client client = ClientClock.connect(
             cluster.addresses(),
-            ClientConfig.builder().requestTimeout(Duration.ofSeconds(3)).build());
+            ClientConfig.builder().requestTimeout(REQUEST_TIMEOUT).build(),
+            clock);
 
     @AfterEach
     void close() {
@@ -57,7 +62,7 @@ class ProducerTest {
     }
 
     private static ProducerConfig.Builder small() {
-        return ProducerConfig.builder().batchBytes(1024).deliveryTimeout(Duration.ofSeconds(60));
+        return ProducerConfig.builder().batchBytes(1024).deliveryTimeout(DELIVERY_TIMEOUT);
     }
 
     private static List<String> numbers(int from, int to) {
@@ -80,6 +85,11 @@ class ProducerTest {
         final ExecutionException thrown =
                 assertThrows(ExecutionException.class, () -> future.get(60, TimeUnit.SECONDS));
         return assertInstanceOf(TidemarkException.class, thrown.getCause());
+    }
+
+    /** Returns once the client has handled the replies that were sent so far, because a later reply has arrived. */
+    private void awaitReplies() {
+        assertEquals(List.of("t"), client.admin().listTopics());
     }
 
     private void assertStoredOnceInOrder(int count, List<CompletableFuture<RecordPosition>> futures) {
@@ -164,8 +174,7 @@ class ProducerTest {
     // expires. All continue from sequence 0 of the next epoch, without duplicates.
     @Test
     void shouldRaiseTheEpochAfterAGapAndContinueEverywhere() {
-        final Producer producer =
-                client.producer(small().deliveryTimeout(Duration.ofSeconds(4)).build());
+        final Producer producer = client.producer(small().build());
         for (int partition = 0; partition < 3; partition++) {
             producer.send("t", partition, null, bytes(0)).join();
         }
@@ -182,9 +191,13 @@ class ProducerTest {
             return true;
         });
         final CompletableFuture<RecordPosition> expires = producer.send("t", 2, null, bytes(1));
-        // By then this batch expires well before the other one.
-        Await.until(() -> "a second attempt", () -> cluster.on(() -> attempts[2]) == 2);
+        Await.until(() -> "a first attempt", () -> cluster.on(() -> attempts[2]) == 1);
+        clock.advance(REQUEST_TIMEOUT);
+        Await.until(() -> "a second attempt", () -> cluster.on(() -> attempts[2]) >= 2);
         final CompletableFuture<RecordPosition> rejected = producer.send("t", 0, null, bytes(1));
+        Await.until(() -> "the rejection", () -> cluster.on(() -> attempts[0]) == 1);
+        awaitReplies();
+        clock.advance(DELIVERY_TIMEOUT.minus(REQUEST_TIMEOUT));
         assertInstanceOf(DeliveryTimeoutException.class, failure(expires));
         assertEquals(1, rejected.join().offset());
         for (int partition = 0; partition < 3; partition++) {
@@ -342,9 +355,17 @@ class ProducerTest {
             cluster.script = (broker, partition, batch) -> Act.REJECT;
             return true;
         });
-        final Producer producer =
-                client.producer(small().deliveryTimeout(Duration.ofSeconds(5)).build());
-        assertInstanceOf(NotEnoughReplicasException.class, failure(producer.send("t", 0, null, bytes(1))));
+        // An attempt that is in flight at the timeout has an unknown outcome, so the test decides when each is made.
+        clock.stop();
+        final CompletableFuture<RecordPosition> sent =
+                client.producer(small().build()).send("t", 0, null, bytes(1));
+        for (int attempt = 1; attempt <= 3; attempt++) {
+            final int expected = attempt;
+            Await.until(() -> "attempt " + expected, () -> cluster.on(() -> cluster.produceRequests) == expected);
+            awaitReplies();
+            clock.advance(attempt < 3 ? Duration.ofSeconds(1) : DELIVERY_TIMEOUT);
+        }
+        assertInstanceOf(NotEnoughReplicasException.class, failure(sent));
         assertEquals(List.of(), cluster.values(topic.get(0)));
     }
 
@@ -371,7 +392,6 @@ class ProducerTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         final Producer producer = client.producer(small().bufferBytes(2 * 1024)
                 .blockTimeout(Duration.ofMillis(200))
-                .deliveryTimeout(Duration.ofSeconds(5))
                 .build());
         final List<CompletableFuture<RecordPosition>> futures = new ArrayList<>();
         final BackPressureException rejected = assertThrows(BackPressureException.class, () -> {
@@ -381,6 +401,7 @@ class ProducerTest {
         });
         assertEquals(2, futures.size());
         assertTrue(String.valueOf(rejected.getMessage()).startsWith("timed out waiting for buffer memory: topic=t"));
+        clock.advance(DELIVERY_TIMEOUT);
         futures.forEach(future -> assertInstanceOf(DeliveryTimeoutException.class, failure(future)));
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.SERVE);
         producer.send("t", 0, null, bytes(1)).join();
@@ -455,8 +476,7 @@ class ProducerTest {
             Thread.onSpinWait();
         }
         client.close(Duration.ZERO);
-        ends.forEach(end -> assertInstanceOf(
-                ClientClosedException.class, end.orTimeout(2, TimeUnit.SECONDS).join()));
+        ends.forEach(end -> assertInstanceOf(ClientClosedException.class, Await.value(end)));
     }
 
     private static IllegalStateException rejection(Runnable close) {
@@ -475,7 +495,7 @@ class ProducerTest {
                 bytes(0),
                 (position, failure) ->
                         rejections.complete(List.of(rejection(producer::close), rejection(client::close))));
-        rejections.orTimeout(2, TimeUnit.SECONDS).join().forEach(rejected -> {
+        Await.value(rejections).forEach(rejected -> {
             final String text = String.valueOf(rejected.getMessage());
             assertTrue(text.endsWith("was closed from a callback: it would deadlock"), text);
         });
@@ -485,7 +505,7 @@ class ProducerTest {
     }
 
     // PL-03: two threads close the producer, then the client, while the client thread is blocked and a record is in
-    // flight. Each close returns within 2 s of the unblocking, and only after all sends are complete.
+    // flight. Each close returns after the unblocking, and only after all sends are complete.
     @Test
     void shouldSettleEverythingBeforeEitherOfTwoClosesReturns() {
         for (boolean isProducer : new boolean[] {true, false}) {
@@ -517,8 +537,7 @@ class ProducerTest {
                     () -> "both wait or have returned: " + closers,
                     () -> closers.stream().noneMatch(closer -> closer.getState() == Thread.State.RUNNABLE));
             resumeAfterHandover.complete(null);
-            areSettled.forEach(isSettled ->
-                    assertTrue(isSettled.orTimeout(2, TimeUnit.SECONDS).join()));
+            areSettled.forEach(isSettled -> assertTrue(Await.value(isSettled)));
             assertEquals(!isProducer, inFlight.isCompletedExceptionally());
         }
     }

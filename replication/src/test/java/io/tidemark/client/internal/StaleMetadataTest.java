@@ -32,7 +32,8 @@ class StaleMetadataTest {
 
     private final FakeCluster cluster = new FakeCluster(2);
     private final FakePartition partition = cluster.createTopic("t", 1).get(0);
-    private final Client client = Client.connect(cluster.addresses(), CONFIG);
+    private final ClientClock clock = new ClientClock();
+    private final Client client = ClientClock.connect(cluster.addresses(), CONFIG, clock);
     private final Producer producer = client.producer();
     private final Consumer consumer = client.consumer();
 
@@ -92,6 +93,8 @@ class StaleMetadataTest {
         cluster.addPartition("t");
         assertEquals(1, Await.value(producer.send("t", 1, null, VALUE)).partition());
         cluster.addPartition("t");
+        // An assignment uses the cached metadata if the refresh takes a second.
+        clock.stop();
         consumer.assign("t");
         assertEquals(0, consumer.position("t", 2));
     }
