@@ -8,11 +8,13 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -34,6 +36,19 @@ final class ExampleCluster implements AutoCloseable {
             connections.add(connection);
             brokers.add(Broker.start(config, connection));
         }
+        // The controller rejects three replicas until it has seen all registrations.
+        while (!brokers.stream().allMatch(this::knowsAllBrokers)) {
+            if (Thread.currentThread().isInterrupted()) {
+                close();
+                throw new InterruptedIOException("interrupted while the brokers started");
+            }
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+
+    private boolean knowsAllBrokers(Broker broker) {
+        return broker.metrics().stream()
+                .anyMatch(metric -> metric.name().equals("brokers.registered") && metric.value() == brokers.size());
     }
 
     List<Broker> brokers() {
