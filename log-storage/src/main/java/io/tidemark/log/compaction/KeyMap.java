@@ -15,6 +15,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  * relative offset, the key length and the key. Memory is allocated as keys arrive.
  */
 public final class KeyMap {
+    static final int PREFETCH_MAX = 64;
+
     private static final int PAGE_BITS = 16;
     private static final int PAGE_BYTES = 1 << PAGE_BITS;
     private static final int LENGTH = 4;
@@ -25,6 +27,8 @@ public final class KeyMap {
     private final int pageBytes;
     private final long offsetsMax;
     private final List<UnsafeBuffer> pages = new ArrayList<>();
+    private final long[] firstSlots = new long[PREFETCH_MAX];
+    private final long[] prefetched = new long[PREFETCH_MAX];
     private long[] slots = new long[16];
     private long[] latest = new long[1];
     private long freeBytes;
@@ -61,6 +65,36 @@ public final class KeyMap {
         }
         latest[relative >>> 6] |= 1L << relative;
         return true;
+    }
+
+    /**
+     * Loads the slots and entries of up to {@link #PREFETCH_MAX} keys into the CPU cache. The loads of each loop are
+     * independent, so their misses overlap; {@link #put} alone waits for two misses per key in a large map.
+     */
+    void prefetch(DirectBuffer buffer, int[] indexes, int[] lengths, int count) {
+        for (int i = 0; i < count; i++) {
+            prefetched[i] = hash(buffer, indexes[i], lengths[i]);
+        }
+        for (int i = 0; i < count; i++) {
+            firstSlots[i] = slots[(int) prefetched[i] & (slots.length - 1)];
+        }
+        for (int i = 0; i < count; i++) {
+            prefetched[i] = firstSlots[i] == 0 ? 0 : slotWithHash((int) prefetched[i]);
+        }
+        for (int i = 0; i < count; i++) {
+            final long slot = prefetched[i];
+            // The store keeps the compiler from removing the load.
+            prefetched[i] = slot == 0 ? 0 : pageOf(slot).getInt(positionOf(slot));
+        }
+    }
+
+    private long slotWithHash(int hash) {
+        final int mask = slots.length - 1;
+        int i = hash & mask;
+        while (slots[i] != 0 && (int) (slots[i] >>> 32) != hash) {
+            i = (i + 1) & mask;
+        }
+        return slots[i];
     }
 
     private boolean putKey(DirectBuffer buffer, int index, int length, int relative) {

@@ -27,6 +27,9 @@ public final class RecordFilter {
     /** The base offset of the first batch of each leader epoch. */
     private final LongHashSet epochStarts = new LongHashSet();
 
+    private final int[] keyIndexes = new int[KeyMap.PREFETCH_MAX];
+    private final int[] keyLengths = new int[KeyMap.PREFETCH_MAX];
+    private final long[] keyedOffsets = new long[KeyMap.PREFETCH_MAX];
     private int epoch = -1;
     private long endOffset;
     private long firstTombstone = Long.MAX_VALUE;
@@ -60,15 +63,33 @@ public final class RecordFilter {
     }
 
     private void mapKeys(BatchReader reader, long baseOffset) {
-        final RecordFields record = reader.record();
         reader.openRecords();
-        while (reader.nextRecord()) {
-            final long offset = baseOffset + record.offsetDelta();
-            if (offset >= dirtyFrom && !keys.put(reader.records(), record.keyOffset(), record.keyLength(), offset)) {
-                endOffset = offset;
-                return;
+        int count = KeyMap.PREFETCH_MAX;
+        while (count == KeyMap.PREFETCH_MAX) {
+            count = readKeys(reader, baseOffset);
+            keys.prefetch(reader.records(), keyIndexes, keyLengths, count);
+            for (int i = 0; i < count; i++) {
+                if (!keys.put(reader.records(), keyIndexes[i], keyLengths[i], keyedOffsets[i])) {
+                    endOffset = keyedOffsets[i];
+                    return;
+                }
             }
         }
+    }
+
+    /** Fills the arrays with the batch's next dirty records, and returns their number. */
+    private int readKeys(BatchReader reader, long baseOffset) {
+        final RecordFields record = reader.record();
+        int count = 0;
+        while (count < KeyMap.PREFETCH_MAX && reader.nextRecord()) {
+            final long offset = baseOffset + record.offsetDelta();
+            if (offset >= dirtyFrom) {
+                keyIndexes[count] = record.keyOffset();
+                keyLengths[count] = record.keyLength();
+                keyedOffsets[count++] = offset;
+            }
+        }
+        return count;
     }
 
     /**
