@@ -257,7 +257,8 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         if (queue.hasOverflowed() && !isFailed) {
             fail("the conductor's command queue was full: capacity=" + ConductorQueue.CAPACITY, null);
         }
-        count += isFailed ? 0 : current.shutdown().tick(nowNs);
+        // Also after a failure, which must end a handover in progress.
+        count += current.shutdown().tick(nowNs);
         if (!isFailed && !isClosing) {
             count += laneWatchdog.tick(current.session(), nowNs);
             count += proposals.tick(nowNs);
