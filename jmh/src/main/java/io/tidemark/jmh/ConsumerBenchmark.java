@@ -7,8 +7,10 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordHandler;
 import java.io.IOException;
 import java.time.Duration;
+import org.openjdk.jmh.annotations.AuxCounters;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
@@ -19,7 +21,10 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
-/** Records per second that one consumer reads from one partition, as a group member or with a plain assignment. */
+/**
+ * Records per second that one consumer reads from one partition, with a plain assignment and as a group member that
+ * commits every 100 ms. The two take turns in one JVM, because the variation between JVMs exceeds their difference.
+ */
 @Fork(value = 3, jvmArgsAppend = "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED")
 @Warmup(iterations = 5, time = 1)
 @Measurement(iterations = 5, time = 1)
@@ -33,16 +38,40 @@ public class ConsumerBenchmark {
     @Param({"embedded", "tcp"})
     public String client = "tcp";
 
-    /** {@code assign}, or {@code group} for a member that commits every 100 ms. */
-    @Param({"assign", "group"})
-    public String mode = "assign";
-
     /** Size of a record's value. */
     @Param("100")
     public int valueBytes;
 
     private BenchmarkCluster cluster;
-    private Consumer consumer;
+    private Consumer assigned;
+    private Consumer member;
+
+    /** The rate of each consumer in one iteration, in records per second. */
+    @State(Scope.Thread)
+    @AuxCounters(AuxCounters.Type.EVENTS)
+    public static class Rates {
+        private long records;
+        private long assignedNs;
+        private long memberNs;
+
+        /** Starts counting. */
+        @Setup(Level.Iteration)
+        public void reset() {
+            records = 0;
+            assignedNs = 0;
+            memberNs = 0;
+        }
+
+        /** Returns the rate with a plain assignment. */
+        public double assignedRate() {
+            return records * 1e9 / assignedNs;
+        }
+
+        /** Returns the rate of the group member. */
+        public double memberRate() {
+            return records * 1e9 / memberNs;
+        }
+    }
 
     /**
      * Starts a broker, fills the topic and waits for the first records.
@@ -62,21 +91,26 @@ public class ConsumerBenchmark {
             }
         }
         ConsumerConfig.Builder config = ConsumerConfig.builder().readInPlace(client.equals("in-place"));
-        if (mode.equals("group")) {
-            config.groupId("benchmark").enableAutoCommit(true).autoCommitInterval(Duration.ofMillis(100));
-            consumer = cluster.client().consumer(config.build());
-            consumer.subscribe(TOPIC);
-        } else {
-            consumer = cluster.client().consumer(config.build());
-            consumer.assign(TOPIC);
-        }
-        consumer.poll(WAIT);
+        assigned = cluster.client().consumer(config.build());
+        assigned.assign(TOPIC);
+        assigned.poll(WAIT);
+        config.groupId("benchmark").enableAutoCommit(true).autoCommitInterval(Duration.ofMillis(100));
+        member = cluster.client().consumer(config.build());
+        member.subscribe(TOPIC);
+        member.poll(WAIT);
     }
 
-    /** Reads the whole partition. */
+    /** Reads the whole partition with each consumer. */
     @Benchmark
-    @OperationsPerInvocation(RECORDS)
-    public void read(Blackhole sink) {
+    @OperationsPerInvocation(2 * RECORDS)
+    public void read(Rates rates, Blackhole sink) {
+        rates.assignedNs += timeReading(assigned, sink);
+        rates.memberNs += timeReading(member, sink);
+        rates.records += RECORDS;
+    }
+
+    private static long timeReading(Consumer consumer, Blackhole sink) {
+        long startNs = System.nanoTime();
         RecordHandler handler = record -> sink.consume(record.buffer().getByte(record.valueIndex()));
         consumer.seek(TOPIC, 0, 0);
         int left = RECORDS;
@@ -87,6 +121,7 @@ public class ConsumerBenchmark {
             }
             left -= count;
         }
+        return System.nanoTime() - startNs;
     }
 
     /**
@@ -96,7 +131,8 @@ public class ConsumerBenchmark {
      */
     @TearDown
     public void stop() throws IOException {
-        consumer.close();
+        assigned.close();
+        member.close();
         cluster.close();
     }
 }

@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -29,7 +31,8 @@ final class JmhForks {
 
     static void run(Row row, Effort effort, Samples samples, Path target) {
         List<Row.Figure> figures = new ArrayList<>(row.figures());
-        figures.removeIf(figure -> samples.contains(figure.source()));
+        Set<Source> sources = new HashSet<>();
+        figures.removeIf(figure -> samples.contains(figure.source()) || !sources.add(figure.source()));
         for (int fork = 0; fork < effort.forks; fork++) {
             for (Row.Figure figure : figures) {
                 if (figure.source() instanceof Source.Jmh source && !samples.hasFailed(source)) {

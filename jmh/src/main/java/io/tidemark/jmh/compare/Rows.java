@@ -272,14 +272,15 @@ final class Rows {
                 10.0,
                 score(OURS, jmh("CompactionBenchmark.tidemark", 1, 3, "keys=1000000")),
                 score("100,000 keys", compaction[0].source()));
+        Source consumers = jmh("ConsumerBenchmark.read", 24, 6, "client=tcp");
         add(
                 "group-read",
                 "Reading in a group, over TCP",
                 "records/s",
                 Kind.RATE,
                 0.9,
-                score(OURS, jmh("ConsumerBenchmark.read", 24, 6, "client=tcp", "mode=group")),
-                score("no group", jmh("ConsumerBenchmark.read", 24, 6, "client=tcp", "mode=assign")));
+                new Figure(OURS, consumers, "memberRate"),
+                new Figure("no group", consumers, "assignedRate"));
     }
 
     private void partitions() {
