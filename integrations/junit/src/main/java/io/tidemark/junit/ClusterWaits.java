@@ -28,6 +28,15 @@ final class ClusterWaits {
 
     void awaitMembership() {
         awaitOnEach("the brokers to see each other", admin -> isCurrent(admin.describeCluster()));
+        // Any broker may reply to a metadata request, but metrics show a broker's own view.
+        for (Broker broker : brokers) {
+            await(
+                    "the brokers to see each other",
+                    () -> broker.metrics().stream()
+                            .filter(metric ->
+                                    metric.name().equals("brokers.registered") && metric.value() == ids.size())
+                            .findAny());
+        }
     }
 
     private boolean isCurrent(ClusterDescription cluster) {
