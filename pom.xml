@@ -58,7 +58,7 @@
     <!-- Agrona needs this one flag; see the README. -->
     <tidemark.jvm>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED</tidemark.jvm>
     <!-- Most tests end before the optimizing compiler pays off. Those that need it are tagged "c2". -->
-    <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -Xmn256m</test.jvm>
+    <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m</test.jvm>
     <test.forks>1</test.forks>
     <!-- A module with such tests sets these to "c2" and "test", which runs them in a second JVM. -->
     <test.c2.tag/>
@@ -544,7 +544,7 @@
               <groups>c2</groups>
               <!-- Allocation tests come first, before other tests add to the compiler's type profiles. -->
               <runOrder>alphabetical</runOrder>
-              <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC</argLine>
+              <argLine>@{argLine} ${tidemark.jvm} -XX:+UseParallelGC -Xmn768m -XX:MetaspaceSize=256m</argLine>
             </configuration>
           </execution>
         </executions>

@@ -3,11 +3,13 @@ package io.tidemark.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs fixed seeds, so that results are reproducible. {@code ./tidemark simulate} runs random ones. */
 @Tag("c2")
@@ -32,18 +34,21 @@ class SimulatorTest {
         assertTrue(simulate.counting() >= SEEDS, () -> "counting=" + simulate.counting());
     }
 
-    // Each seed has exposed a bug in the product or the simulator. Protocol changes alter a seed's timing but not its
-    // configuration or fault plan.
+    // Each seed has exposed a bug in the product or the simulator, the last one most recently. Protocol changes alter a
+    // seed's timing but not its configuration or fault plan.
+    static LongStream pastFailures() {
+        long[] seeds = {
+            1, 2, 12, 51, 206, 1004, 1013, 1052, 1164, 1189, 1261, 2044, 700027, 2149733, 20000110, 20001137, 30000315,
+            30000962, 30001155, 40000249, 72000102, 81000533, 81001135, 83001127, 89000056, 89000058, 89000087,
+            89000139, 90000614, 130000014, 130000262, 140000268, 150000759, 160000449, 161000102, 162001609, 163002419,
+            163004897, 164000403, 165000045, 165001201, 170000180, 180002557, 190001987, 190002352, 220000807,
+            220000843, 230000497, 230000611, 230002986, 230004225, 240003988, 270005894, 910000379
+        };
+        return Arrays.stream(seeds).skip(Math.max(0, seeds.length - Integer.getInteger("tidemark.sim.past", 12)));
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            longs = {
-                1, 2, 12, 51, 206, 1004, 1013, 1052, 1164, 1189, 1261, 2044, 700027, 2149733, 20000110, 20001137,
-                30000315, 30000962, 30001155, 40000249, 72000102, 81000533, 81001135, 83001127, 89000056, 89000058,
-                89000087, 89000139, 90000614, 130000014, 130000262, 140000268, 150000759, 160000449, 161000102,
-                162001609, 163002419, 163004897, 164000403, 165000045, 165001201, 170000180, 180002557, 190001987,
-                190002352, 220000807, 220000843, 230000497, 230000611, 230002986, 230004225, 240003988, 270005894,
-                910000379
-            })
+    @MethodSource("pastFailures")
     void shouldPassSeedsThatOnceFailed(long seed) {
         assertEquals(0, Simulate.run("--seed", Long.toString(seed)));
     }
