@@ -52,7 +52,6 @@ class AppendIfTest {
     @Test
     void shouldRejectOnlyTheCallWhoseConditionFails(@TempDir Path dir) {
         try (Cluster cluster = new Cluster(dir)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             Client client = cluster.start(1).client();
             client.admin().createTopic("t", 1, 1);
             Producer producer = client.producer(ProducerConfig.builder()
@@ -103,7 +102,6 @@ class AppendIfTest {
     @Test
     void shouldKeepRecordsDeletedOnAReplicaThatWasOffline(@TempDir Path dir) {
         try (Cluster cluster = new Cluster(dir)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             cluster.startAll(2);
             try (Client client = Client.connect(cluster.addresses())) {
                 Admin admin = client.admin();

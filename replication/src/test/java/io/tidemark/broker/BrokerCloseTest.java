@@ -23,7 +23,6 @@ class BrokerCloseTest {
         long socketsBefore = Leftovers.sockets();
         try (Cluster cluster = new Cluster(root)) {
             cluster.startAll(2);
-            Cluster.await("a controller", () -> !cluster.controller().isNone());
             createTopic(cluster);
             Cluster.await("replicas", () -> cluster.state("orders", 0).isr().size() == 2);
             assertEquals(
@@ -61,7 +60,6 @@ class BrokerCloseTest {
     @Test
     void shouldLeaveOnlyTheRegistrationBehindWhenAborted() {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(20));
             cluster.startAll(1);
 
             cluster.abort(1);
@@ -88,6 +86,7 @@ class BrokerCloseTest {
     @Test
     void shouldCloseInTimeWhenCoordinationIsUnreachable() {
         try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Cluster.SHORT_TTL);
             Broker broker = cluster.start(1);
             cluster.store().faults().partition(cluster.clientOf(1));
             long beganNs = System.nanoTime();

@@ -115,7 +115,6 @@ class BrokerHttpTest {
                 .clientAuth(ClientAuth.REQUIRED)
                 .build();
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             for (int id = 1; id <= 3; id++) {
                 cluster.start(
                         id, config -> config.security(security).rack(HOSTILE).httpListen(ANY_PORT));
@@ -154,6 +153,8 @@ class BrokerHttpTest {
     @Test
     void shouldFailHealthChecksWhileCoordinationIsUnreachable() {
         try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Cluster.SHORT_TTL);
+            cluster.operationTimeout(Cluster.SHORT_TTL);
             RawHttp http = http(cluster.start(1, config -> config.httpListen(ANY_PORT)));
             cluster.store().faults().partition(cluster.clientOf(1));
             awaitBody(http, "/health", "FENCED");

@@ -9,7 +9,6 @@ import io.tidemark.client.Client;
 import io.tidemark.metadata.MetadataKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +64,6 @@ class BrokerListenerTest {
     @Test
     void shouldFollowLeadershipThroughFencingFailoverAndDeletion() {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofMinutes(1));
             cluster.startAll(2);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic("t", 1, 2, 1);
@@ -102,7 +100,7 @@ class BrokerListenerTest {
     void shouldReportFencedWhileTheHostDoesNotInvoke() {
         BrokerConfig config = SingleBroker.config(root)
                 .threading(ThreadingMode.INVOKER)
-                .sessionTtl(Cluster.TTL)
+                .sessionTtl(Cluster.SHORT_TTL)
                 .build();
         try (Broker broker = Broker.start(config, listener)) {
             SingleBroker.serve(broker, config.threading(), () -> SingleBroker.createAndSend(broker.address()));
@@ -119,6 +117,8 @@ class BrokerListenerTest {
             try (Broker broker =
                     Broker.start(SingleBroker.config(root.resolve(kind)).build(), events)) {
                 SingleBroker.createAndSend(broker.address());
+                // The lane may serve the partition before the conductor reports the leadership.
+                events.expect("STARTING", "RUNNING", "+t-0@0");
                 Thread.getAllStackTraces().keySet().stream()
                         .filter(thread -> thread.getName().equals("tidemark-1-" + kind))
                         .forEach(Thread::interrupt);

@@ -10,6 +10,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -36,7 +37,7 @@ class BrokerLogLinesTest {
     @BeforeEach
     void start(@TempDir Path root) {
         cluster = new Cluster(root);
-        cluster.sessionTtl(Cluster.TTL.multipliedBy(15));
+        cluster.closeTimeout(Duration.ofMinutes(1));
         cluster.startAll(3);
         appender.start();
         logger.addAppender(appender);
@@ -59,6 +60,7 @@ class BrokerLogLinesTest {
                 IntStream.range(0, PARTITIONS)
                         .mapToObj(i -> i % 2 == 0 ? List.of(1, 2, 3) : List.of(3, 1, 2))
                         .toList());
+        cluster.awaitLeaderships(PARTITIONS);
 
         cluster.close(3);
         cluster.start(3);

@@ -191,9 +191,7 @@ class BrokerMetricsTest {
 
     private Cluster start(int brokers) {
         Cluster cluster = new Cluster(root);
-        cluster.sessionTtl(Duration.ofSeconds(60));
         cluster.startAll(brokers);
-        cluster.running().forEach(broker -> new Series(broker::metrics).await(brokers, "brokers.registered"));
         return cluster;
     }
 

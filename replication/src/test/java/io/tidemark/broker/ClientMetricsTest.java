@@ -77,9 +77,7 @@ class ClientMetricsTest {
     @Test
     void shouldCountErrorsAndRetries() {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(60));
             cluster.startAll(2);
-            cluster.running().forEach(each -> new Series(each::metrics).await(2, "brokers.registered"));
             Series broker = new Series(cluster.broker(1)::metrics);
             Client client = cluster.broker(1).client();
             Series metrics = new Series(client::metrics);

@@ -15,12 +15,18 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -28,10 +34,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.agrona.CloseHelper;
 
 /** Real brokers in this JVM, each with its own client of one in-memory coordination service. */
 final class Cluster implements AutoCloseable {
-    static final Duration TTL = Duration.ofSeconds(2);
+    /** For tests in which a session must expire by itself. A stall of this length fences a healthy broker too. */
+    static final Duration SHORT_TTL = Duration.ofSeconds(2);
+
     private static final Duration LAG_MAX = Duration.ofSeconds(30);
     private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -42,8 +51,11 @@ final class Cluster implements AutoCloseable {
             store.connect(CoordinationConfig.builder().clientName("observer").build());
     private final Map<Integer, Broker> brokers = new TreeMap<>();
     private final Map<Integer, Coordination> clients = new HashMap<>();
-    private final Map<Integer, Integer> ports = new HashMap<>();
-    private Duration sessionTtl = TTL;
+    private final Map<Integer, Socket> reservedPorts = new HashMap<>();
+    private final Map<Integer, Long> abortedSessions = new HashMap<>();
+    private Duration sessionTtl = Duration.ofMinutes(1);
+    private Duration operationTimeout = CoordinationConfig.defaults().operationTimeout();
+    private Duration closeTimeout = Duration.ofSeconds(5);
     private int lanes = 1;
     private UnaryOperator<ControllerConfig> controller = UnaryOperator.identity();
     private UnaryOperator<TimestampConfig> timestamps = UnaryOperator.identity();
@@ -59,6 +71,16 @@ final class Cluster implements AutoCloseable {
     /** Sets the session TTL of brokers started later. */
     void sessionTtl(Duration ttl) {
         sessionTtl = ttl;
+    }
+
+    /** Sets how long brokers started later wait for a coordination call, such as one lost in a network partition. */
+    void operationTimeout(Duration timeout) {
+        operationTimeout = timeout;
+    }
+
+    /** Sets the close timeout of brokers started later. The handover of partitions may use half of it. */
+    void closeTimeout(Duration timeout) {
+        closeTimeout = timeout;
     }
 
     /** Sets the lane count of brokers started later. */
@@ -83,26 +105,67 @@ final class Cluster implements AutoCloseable {
         assertTrue(observer.commit(txn).toCompletableFuture().join().isCommitted(), () -> "is there: key=" + key);
     }
 
-    /** Starts a broker, reusing its data directory if it has one. */
+    /** Starts a broker with its earlier directory and port, and waits until all know it. The first is controller. */
     Broker start(int id) {
         return start(id, UnaryOperator.identity());
     }
 
     Broker start(int id, UnaryOperator<BrokerConfig.Builder> settings) {
-        Coordination client = store.connect(
-                CoordinationConfig.builder().clientName("client-" + id).build());
+        // A departure that a broker has not seen yet would make up for this arrival in its count.
+        awaitBrokersKnown();
+        boolean isFirst = registrations().entries().isEmpty();
+        Coordination client = store.connect(CoordinationConfig.builder()
+                .clientName("client-" + id)
+                .operationTimeout(operationTimeout)
+                .build());
         try {
-            Broker broker = Broker.start(settings.apply(config(id)).build(), client);
-            // A restarted broker keeps its port.
-            ports.put(
-                    id,
-                    Integer.parseInt(broker.address().substring(broker.address().lastIndexOf(':') + 1)));
-            brokers.put(id, broker);
-            clients.put(id, client);
-            return broker;
+            brokers.put(id, Broker.start(settings.apply(config(id)).build(), client));
         } catch (RuntimeException failed) {
             client.close();
             throw failed;
+        }
+        clients.put(id, client);
+        if (isFirst) {
+            await("a controller", () -> !controller().isNone());
+        }
+        awaitBrokersKnown();
+        return broker(id);
+    }
+
+    /** Waits until each running broker knows as many registrations as the store has. */
+    void awaitBrokersKnown() {
+        await("every broker knows the others", () -> {
+            int registered = registrations().entries().size();
+            return brokers.values().stream()
+                    .flatMap(broker -> new Series(broker::metrics).find("brokers.registered").stream())
+                    .allMatch(known -> known.value() == registered);
+        });
+    }
+
+    /** Waits until this many partitions have an active leader, which is some time after their creation. */
+    void awaitLeaderships(int count) {
+        await(count + " leaderships", () -> {
+            int led = 0;
+            for (Broker broker : brokers.values()) {
+                led += broker.leaderships().size();
+            }
+            return led == count;
+        });
+    }
+
+    /**
+     * Binds a socket that does not listen. The broker can still bind its port, and connections are refused while the
+     * broker is down, but Linux does not give the port to another test.
+     */
+    private static Socket reservePort() {
+        Socket socket = new Socket();
+        try {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            return socket;
+        } catch (IOException e) {
+            CloseHelper.quietClose(socket);
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -115,14 +178,14 @@ final class Cluster implements AutoCloseable {
                 .brokerId(id)
                 .dataDirectory(root.resolve("broker-" + id))
                 .coordination("local:")
-                .port(ports.getOrDefault(id, 0))
+                .port(reservedPorts.computeIfAbsent(id, unused -> reservePort()).getLocalPort())
                 .lanes(lanes)
                 .sessionTtl(sessionTtl)
                 .segmentBytes(1 << 20)
                 .replicaLagMax(LAG_MAX.compareTo(sessionTtl) > 0 ? LAG_MAX : sessionTtl)
                 .controller(controller)
                 .timestamps(timestamps)
-                .closeTimeout(Duration.ofSeconds(5));
+                .closeTimeout(closeTimeout);
     }
 
     void startAll(int count) {
@@ -156,13 +219,22 @@ final class Cluster implements AutoCloseable {
         return client;
     }
 
-    /** Stops a broker as if its process had died: its session ends with its time to live. */
+    /** Stops a broker as if its process had died: its session lasts until its TTL or {@link #expireSession}. */
     void abort(int id) {
         Broker broker = broker(id);
         brokers.remove(id);
+        read(MetadataKeys.brokerId(id))
+                .ifPresent(
+                        entry -> abortedSessions.put(id, entry.ownerSessionId().orElseThrow()));
         broker.abort();
         // A crashed process renews no session and receives no events.
         store.faults().partition(clientOf(id));
+    }
+
+    /** Ends the session that an aborted broker left behind, as its TTL would, and waits until the others know. */
+    void expireSession(int id) {
+        store.faults().expireSession(Objects.requireNonNull(abortedSessions.remove(id), "no aborted session"));
+        awaitBrokersKnown();
     }
 
     void close(int id) {
@@ -224,14 +296,13 @@ final class Cluster implements AutoCloseable {
         return observer.get(key, ReadMode.LINEARIZABLE).toCompletableFuture().join();
     }
 
-    /** Waits for a condition and returns the elapsed time. */
-    static Duration await(String what, BooleanSupplier condition) {
+    /** Waits for a condition. */
+    static void await(String what, BooleanSupplier condition) {
         long beganNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() - beganNs < DEADLINE_NS, () -> "did not happen within 30 s: " + what);
             LockSupport.parkNanos(LOOK_NS);
         }
-        return Duration.ofNanos(System.nanoTime() - beganNs);
     }
 
     @Override
@@ -241,5 +312,6 @@ final class Cluster implements AutoCloseable {
         clients.values().forEach(Coordination::close);
         observer.close();
         store.close();
+        CloseHelper.closeAll(reservedPorts.values());
     }
 }

@@ -15,7 +15,6 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Role;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -70,12 +69,11 @@ class ClusterTest {
 
         cluster.abort(before.leader().broker());
 
-        Duration took =
-                Cluster.await("new leader", () -> cluster.state("orders", 0).leaderEpoch() > before.leaderEpoch());
+        Cluster.await("new leader", () -> cluster.state("orders", 0).leaderEpoch() > before.leaderEpoch());
         PartitionState after = cluster.state("orders", 0);
         assertTrue(before.isr().contains(after.leader()), after.toString());
         assertEquals(before.leaderEpoch() + 1, after.leaderEpoch());
-        assertTrue(took.compareTo(Cluster.TTL.multipliedBy(2)) < 0, "took=" + took);
+        assertTrue(cluster.isAlive(before.leader()), "the failover waited for the session to expire");
         assertEquals(1, produce(created, 0, "b").baseOffset());
 
         cluster.start(before.leader().broker());
@@ -86,7 +84,6 @@ class ClusterTest {
     // R=3, minIsr=2: the ISR shrinks and commits continue long before the follower's session expires.
     @Test
     void shouldShrinkTheIsrAtOnceWhenAFollowerDies() {
-        cluster.sessionTtl(Duration.ofSeconds(20));
         cluster.startAll(3);
         RawClient.Created created = create("orders", 1);
         produce(created, 0, "a");
@@ -99,10 +96,8 @@ class ClusterTest {
 
         cluster.abort(follower);
 
-        Duration took = Cluster.await(
-                "smaller ISR", () -> cluster.state("orders", 0).isr().size() == 2);
-        // Well below the session's time and the lag time; on an idle machine it is some 50 ms.
-        assertTrue(took.compareTo(Duration.ofSeconds(5)) < 0, "took=" + took);
+        Cluster.await("smaller ISR", () -> cluster.state("orders", 0).isr().size() == 2);
+        assertEquals(3, cluster.registrations().entries().size(), "the shrink waited for the session to expire");
         assertEquals(before.leaderEpoch(), cluster.state("orders", 0).leaderEpoch());
         assertEquals(1, produce(created, 0, "b").baseOffset());
         assertEquals(1L, cluster.broker(before.leader().broker()).counters().get("isr.shrinks"));
@@ -127,6 +122,7 @@ class ClusterTest {
 
         List.of(1, 2, 3).forEach(cluster::abort);
         List.of(1, 2, 3).forEach(cluster::start);
+        List.of(1, 2, 3).forEach(cluster::expireSession);
 
         Cluster.await(
                 "whole again",
@@ -146,6 +142,7 @@ class ClusterTest {
         Replica before = cluster.controller();
 
         cluster.abort(before.broker());
+        cluster.expireSession(before.broker());
 
         Cluster.await(
                 "a new controller",
@@ -230,7 +227,6 @@ class ClusterTest {
     @Test
     void shouldRejectAdminRequestsWhenTheBrokerIsNotTheController() {
         cluster.startAll(3);
-        Cluster.await("a controller", () -> !cluster.controller().isNone());
         int other = cluster.controller().broker() == 1 ? 2 : 1;
 
         try (RawClient client = new RawClient(cluster.broker(other).address())) {
@@ -261,8 +257,9 @@ class ClusterTest {
             assertEquals(
                     cluster.broker(1).counters().keySet(), client.describe().keySet());
         }
-        assertEquals(1L, cluster.broker(1).counters().get("controller.terms"));
+        new Series(cluster.broker(1)::metrics).await(1, "controller.terms");
         // The brokers and, for the controller, the topics and inboxes are watched; not the partitions.
+        Cluster.await("the watches", () -> cluster.broker(1).counters().getOrDefault("coordination.watches", 0L) >= 4);
         long watches = cluster.broker(1).counters().getOrDefault("coordination.watches", 0L);
         assertTrue(watches >= 4 && watches <= 8, () -> "watches=" + watches);
         assertTrue(cluster.broker(1).counters().getOrDefault("coordination.writes", 0L) > 0);
@@ -292,16 +289,15 @@ class ClusterTest {
     }
 
     private RawClient.Created create(String topic, int partitions) {
-        Cluster.await("a controller", () -> !cluster.controller().isNone());
-        for (int attempt = 0; ; attempt++) {
+        RawClient.Created[] last = new RawClient.Created[1];
+        Cluster.await("the controller is active", () -> {
             try (RawClient client =
                     new RawClient(cluster.broker(cluster.controller().broker()).address())) {
-                RawClient.Created created = client.createTopic(topic, partitions, 3, 2);
-                if (created.code() != ErrorCode.NOT_CONTROLLER || attempt > 1000) {
-                    return created;
-                }
+                last[0] = client.createTopic(topic, partitions, 3, 2);
+                return last[0].code() != ErrorCode.NOT_CONTROLLER;
             }
-        }
+        });
+        return last[0];
     }
 
     private RawClient.Produced produce(RawClient.Created topic, int partition, String value) {

@@ -28,13 +28,9 @@ class CompactedTopicTest {
     @Test
     void shouldKeepOnlyLiveKeysAndCopyThemToANewReplica(@TempDir Path root) {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses());
                     Producer producer = client.producer()) {
-                Cluster.await(
-                        "all brokers",
-                        () -> client.admin().describeCluster().brokers().size() == 3);
                 assertTrue(client.admin()
                         .createTopic(NewTopic.builder(TOPIC)
                                 .assignment(List.of(List.of(1, 2)))

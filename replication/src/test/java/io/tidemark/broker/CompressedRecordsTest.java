@@ -155,6 +155,8 @@ class CompressedRecordsTest {
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic("orders", 1, 1);
             }
+            // The log opens after the topic is created, and the raw client does not retry.
+            Cluster.await("the leadership", () -> !broker.leaderships().isEmpty());
             UUID topicId = cluster.states("orders").keySet().iterator().next().topicId();
             try (RawClient raw = new RawClient(broker.address())) {
                 for (Compression codec :

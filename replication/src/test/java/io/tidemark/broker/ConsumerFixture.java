@@ -37,7 +37,6 @@ abstract class ConsumerFixture {
     @BeforeEach
     void start() {
         cluster = new Cluster(root);
-        cluster.sessionTtl(Duration.ofSeconds(20));
         client = Client.connect(cluster.start(1).address());
         client.admin().createTopic("t", 2, 1);
         produce(P0, 10);

@@ -11,6 +11,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,10 +36,12 @@ class ControlledShutdownTest {
     void shouldHandOverEverythingBeforeTheRegistrationEnds()
             throws ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {
+            cluster.closeTimeout(Duration.ofMinutes(1));
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, PARTITIONS, 3, 2);
                 Cluster.await("whole", () -> isWhole(cluster));
+                cluster.awaitLeaderships(PARTITIONS);
                 List<CompletableFuture<RecordPosition>> sent = new ArrayList<>();
                 Producer producer = client.producer();
                 for (int broker = 1; broker <= 3; broker++) {

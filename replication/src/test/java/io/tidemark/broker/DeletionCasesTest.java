@@ -65,6 +65,14 @@ class DeletionCasesTest {
         }
     }
 
+    /** Ends a dead broker's session once the deletion is stored, so that the reply may be waiting for that broker. */
+    private void expireSessionDuring(CompletableFuture<Void> deletion, int broker) {
+        Cluster.await(
+                "the deletion is stored",
+                () -> deletion.isDone() || cluster.states("orders").isEmpty());
+        cluster.expireSession(broker);
+    }
+
     private boolean isGone(Client client) {
         return client.admin().listTopics().isEmpty();
     }
@@ -80,6 +88,7 @@ class DeletionCasesTest {
             CompletableFuture<Void> deletion =
                     CompletableFuture.runAsync(() -> client.admin().deleteTopic("orders"));
             cluster.abort(3);
+            expireSessionDuring(deletion, 3);
             deletion.join();
             assertTrue(isGone(client));
             Cluster.await(
@@ -101,7 +110,7 @@ class DeletionCasesTest {
             create(client, "orders", 3);
             send(client, "orders");
             cluster.abort(3);
-            Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
+            cluster.expireSession(3);
 
             client.admin().deleteTopic("orders");
             create(client, "orders", 2);
@@ -128,6 +137,7 @@ class DeletionCasesTest {
             CompletableFuture<Void> deletion =
                     CompletableFuture.runAsync(() -> client.admin().deleteTopic("orders"));
             cluster.abort(controller);
+            expireSessionDuring(deletion, controller);
             Throwable told = deletion.handle((done, failure) -> failure).join();
             Cluster.await(
                     "another controller",

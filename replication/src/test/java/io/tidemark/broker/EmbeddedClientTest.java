@@ -49,7 +49,6 @@ class EmbeddedClientTest {
     @BeforeEach
     void createCluster() {
         cluster = new Cluster(root);
-        cluster.sessionTtl(Duration.ofSeconds(20));
         cluster.lanes(2);
     }
 

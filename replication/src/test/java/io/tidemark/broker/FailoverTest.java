@@ -46,6 +46,7 @@ class FailoverTest {
     void shouldLoseRepeatAndReorderNothingWhenBrokersDie(Victim victim)
             throws ExecutionException, InterruptedException, TimeoutException {
         try (Cluster cluster = new Cluster(root)) {
+            cluster.sessionTtl(Cluster.SHORT_TTL);
             cluster.startAll(3);
             try (Client client = Client.connect(cluster.addresses())) {
                 client.admin().createTopic(TOPIC, PARTITIONS, 3, 2);

@@ -11,7 +11,6 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,6 @@ class FlowControlTest {
     @Test
     void shouldReplicateEveryRecordOfAFlood() {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             cluster.startAll(2);
             try (Client remote = Client.connect(cluster.addresses())) {
                 remote.admin().createTopic(TOPIC, 1, 2);
@@ -63,7 +61,6 @@ class FlowControlTest {
     @Test
     void shouldKeepTheThrottleAcrossARestartUntilItIsCleared() {
         try (Cluster cluster = new Cluster(root)) {
-            cluster.sessionTtl(Duration.ofSeconds(30));
             try (Client client = cluster.start(1).client()) {
                 client.admin().createTopic(TOPIC, 1, 1);
                 assertThrows(

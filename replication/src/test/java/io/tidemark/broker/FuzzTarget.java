@@ -18,7 +18,6 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +53,6 @@ final class FuzzTarget implements AutoCloseable {
 
     FuzzTarget(Path root) {
         cluster = new Cluster(root);
-        cluster.sessionTtl(Duration.ofMinutes(1));
         cluster.startAll(2);
         try (Client client = Client.connect(cluster.addresses())) {
             for (String name : List.of("orders", "admin")) {

@@ -118,6 +118,7 @@ class GroupCoordinationTest {
 
             assertEquals(0, producer.send("__groups", null, new byte[1]).join().offset());
             assertEquals(List.of("__groups"), admin.listTopics());
+            Cluster.await("the leadership", () -> !first.leaderships().isEmpty());
             assertEquals(
                     List.of("__groups"),
                     first.leaderships().stream().map(PartitionLeadership::topic).toList());

@@ -58,7 +58,6 @@ class LoginTest {
         users = ScramCredentialsFile.at(file);
         users.put("app", PASSWORD.toCharArray());
         cluster = new Cluster(directory);
-        cluster.sessionTtl(Duration.ofSeconds(30));
         cluster.lanes(2);
     }
 

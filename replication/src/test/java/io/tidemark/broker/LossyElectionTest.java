@@ -73,6 +73,7 @@ class LossyElectionTest {
         send(client, 5, 10);
         cluster.abort(1);
         cluster.start(2);
+        cluster.expireSession(1);
     }
 
     // I-17, F51: after the session expiry and the election wait, broker 2 leads and the partition state holds the first
@@ -116,6 +117,7 @@ class LossyElectionTest {
             assertEquals(10, read(ahead, 10).size());
             cluster.abort(1);
             cluster.start(2);
+            cluster.expireSession(1);
             send(client, 100, 107);
 
             RecordsLostException lost = assertThrows(RecordsLostException.class, () -> read(ahead, 1));
@@ -158,7 +160,6 @@ class LossyElectionTest {
         try (Client client = create("false")) {
             assertEquals(Map.of(), client.admin().describeTopic(TOPIC).settings());
             loseHalf(client);
-            Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
             int epoch = cluster.state(TOPIC, 0).leaderEpoch();
 
             client.admin().alterTopic(TOPIC, Map.of("unclean.leader.election.enable", "true"));

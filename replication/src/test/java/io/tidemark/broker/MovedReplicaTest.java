@@ -169,7 +169,7 @@ class MovedReplicaTest {
         cluster.startAll(3);
         try (Client client = create(1, 2)) {
             cluster.abort(2);
-            Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
+            cluster.expireSession(2);
             move(client, 1, 3);
             awaitOn(1, 3);
             assertEquals(List.of("orders-0"), directories(2));

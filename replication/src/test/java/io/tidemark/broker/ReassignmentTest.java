@@ -140,6 +140,7 @@ class ReassignmentTest {
             try (Client client = Client.connect(cluster.addresses())) {
                 create(cluster, client);
                 cluster.abort(1);
+                cluster.expireSession(1);
                 Cluster.await("moved", () -> cluster.state(TOPIC, 0).leader().broker() == 2);
                 cluster.start(1);
                 Cluster.await("back", () -> cluster.state(TOPIC, 0).leader().broker() == 1);

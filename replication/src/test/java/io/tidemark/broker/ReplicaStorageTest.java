@@ -96,13 +96,9 @@ class ReplicaStorageTest {
         Cluster cluster = new Cluster(root);
         cluster.sessionTtl(Duration.ofMinutes(10));
         cluster.start(3);
-        Cluster.await("a controller", () -> !cluster.controller().isNone());
         cluster.start(2);
         cluster.start(1, settings);
         try (Client client = Client.connect(cluster.broker(3).address())) {
-            Cluster.await(
-                    "three brokers",
-                    () -> client.admin().describeCluster().brokers().size() == 3);
             client.admin()
                     .createTopic(NewTopic.builder(TOPIC)
                             .assignment(List.of(assignment))

@@ -51,7 +51,6 @@ class RollingSecurityTest {
         this.directory = directory;
         ca = DevelopmentCa.create(directory);
         cluster = new Cluster(directory);
-        cluster.sessionTtl(Duration.ofSeconds(20));
         cluster.lanes(2);
     }
 
@@ -64,9 +63,6 @@ class RollingSecurityTest {
     void shouldEnableTlsLoginsAndRulesWithoutLosingARecord() throws Exception {
         cluster.startAll(BROKERS);
         try (Client plain = connect(SecurityConfig.builder())) {
-            Cluster.await(
-                    "all brokers",
-                    () -> plain.admin().describeCluster().brokers().size() == BROKERS);
             plain.admin().createTopic("t", PARTITIONS, BROKERS, 2);
             acceptBoth();
             rollUnderLoad(plain);

@@ -107,9 +107,10 @@ class TopicDeletionTest {
             UUID old = create(client.admin(), 2);
             send(client, "old-1", "old-2", "old-3");
             assertEquals(List.of("old-1", "old-2", "old-3"), read(client, 3));
+            Cluster.await("both logs exist", () -> directories(3).equals(List.of("orders-0", "orders-1")));
             cluster.abort(3);
             Cluster.await("smaller ISR", () -> cluster.state("orders", 0).isr().size() == 2);
-            Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
+            cluster.expireSession(3);
 
             client.admin().deleteTopic("orders");
 
@@ -134,7 +135,7 @@ class TopicDeletionTest {
             UUID old = create(client.admin(), 2);
             send(client, "old-1", "old-2", "old-3");
             cluster.abort(3);
-            Cluster.await("gone", () -> cluster.registrations().entries().size() == 2);
+            cluster.expireSession(3);
             client.admin().deleteTopic("orders");
             client.admin()
                     .createTopic(NewTopic.builder("orders")
@@ -194,6 +195,8 @@ class TopicDeletionTest {
     // and rejects the old topic after it rejoins.
     @Test
     void shouldAcknowledgeNothingForATopicThatWasDeletedBehindTheLeader() throws Exception {
+        cluster.sessionTtl(Cluster.SHORT_TTL);
+        cluster.operationTimeout(Cluster.SHORT_TTL);
         cluster.startAll(3);
         try (Client client = client()) {
             UUID old = create(client.admin(), 1);
@@ -210,6 +213,9 @@ class TopicDeletionTest {
 
                 cluster.store().faults().heal(cluster.clientOf(leader));
                 Cluster.await("space freed", () -> directories(leader).isEmpty());
+                Cluster.await(
+                        "registered", () -> cluster.registrations().entries().size() == 3);
+                cluster.awaitBrokersKnown();
 
                 UUID recreated = create(client.admin(), 1);
                 assertNotEquals(old, recreated);
