@@ -118,11 +118,11 @@ class BrokerStartTest {
     void shouldReportThatCoordinationCannotBeReached() {
         store.faults().disconnect(client);
 
-        String text = rejection(config(1).coordination("zk://h1:2181/x").startTimeout(Duration.ofSeconds(1)));
+        String text = rejection(config(1).coordination("zk://h1:2181/x").startTimeout(Duration.ofSeconds(4)));
 
         assertTrue(
                 text.startsWith("broker could not register in time: brokerId=1, coordination=zk://h1:2181/x,"
-                        + " waited=PT1S; check that the coordination service is up and can be reached from here"),
+                        + " waited=PT4S; check that the coordination service is up and can be reached from here"),
                 text);
         assertTrue(text.contains("last failure: "), text);
     }

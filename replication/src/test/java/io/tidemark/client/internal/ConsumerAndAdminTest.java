@@ -24,6 +24,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -289,7 +290,7 @@ class ConsumerAndAdminTest {
     void shouldNameTheAddressesThatCannotBeReached() throws IOException {
         // A port that is bound but does not listen refuses connections, and no other test can take it.
         try (Socket reserved = new Socket()) {
-            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             final String address = "127.0.0.1:" + reserved.getLocalPort();
             // Time passes only while the client runs, so it cannot expire before the first attempt.
             final AtomicLong nowNs = new AtomicLong();
