@@ -316,9 +316,21 @@ public final class LogStore implements AutoCloseable {
      * @param listener returns true to fail the log; called by the maintenance thread, possibly once per scrub interval;
      *     must not block or use the log
      */
-    public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
+    public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {
         Objects.requireNonNull(listener, "listener");
         listeners.onCorruption(listener);
+    }
+
+    /**
+     * The former name of {@link #onCorruption}.
+     *
+     * @param listener returns true to fail the log
+     * @deprecated use {@link #onCorruption}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
+        onCorruption(listener);
     }
 
     /** Returns whether appends that need more disk space are being rejected because free space is low. */

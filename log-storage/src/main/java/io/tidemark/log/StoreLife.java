@@ -96,9 +96,20 @@ public final class StoreLife {
      * Records that a log is unusable, so that the next incarnation does not count as intact. A failing log does this
      * itself. Durable on return unless the write fails, in which case it still applies to this process.
      */
-    public void noteLoss() {
+    public void recordLoss() {
         requireOpen.run();
-        storeMetadata.noteLoss();
+        storeMetadata.recordLoss();
+    }
+
+    /**
+     * The former name of {@link #recordLoss}.
+     *
+     * @deprecated use {@link #recordLoss}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public void noteLoss() {
+        recordLoss();
     }
 
     /** Returns the highest recorded controller epoch, or -1 if there is none. */

@@ -50,7 +50,7 @@ class LogArgumentsTest {
                     () -> store.openLog(PARTITION, new UUID(3, 4), null),
                     () -> store.openLog(PARTITION, ID, config, (LongSupplier) null),
                     () -> store.onOwnerWork(null),
-                    () -> store.onDamage(null),
+                    () -> store.onCorruption(null),
                     () -> store.reconfigure(PARTITION, null),
                     () -> LogConfig.builder().durability(null).build(),
                     () -> store.delete(PARTITION, null),

@@ -213,7 +213,7 @@ final class FailedReplicas {
     private void reregister(String reason) {
         isLeaving = true;
         calls.then(
-                directory.noteLoss(),
+                directory.recordLoss(),
                 noted -> {
                     isLeaving = false;
                     newIncarnation.accept(reason);

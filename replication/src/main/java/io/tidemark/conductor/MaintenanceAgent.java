@@ -199,9 +199,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
-    public CompletionStage<Void> noteLoss() {
+    public CompletionStage<Void> recordLoss() {
         return run(() -> {
-            store.life().noteLoss();
+            store.life().recordLoss();
             return null;
         });
     }

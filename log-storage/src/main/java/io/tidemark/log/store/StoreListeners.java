@@ -67,7 +67,7 @@ public final class StoreListeners implements StoreCallbacks {
 
     @Override
     public void failed() {
-        storeMetadata.noteLoss();
+        storeMetadata.recordLoss();
     }
 
     @Override

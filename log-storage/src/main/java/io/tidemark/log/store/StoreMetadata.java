@@ -399,7 +399,7 @@ public final class StoreMetadata {
      * Durably records a log failure, so that the next incarnation is not intact. After a failed fsync the kernel may
      * drop dirty pages, losing data even without a reboot.
      */
-    public synchronized void noteLoss() {
+    public synchronized void recordLoss() {
         isUnclean = true;
         if (!isRunning || (state.lossPossible() && state.storedSince() < 0)) {
             return;

@@ -136,7 +136,7 @@ public final class BrokerAgents {
         }
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));
-        store.onDamage((log, corruption) -> {
+        store.onCorruption((log, corruption) -> {
             // The lane knows whether another replica can take over.
             lanes.forEach(lane -> lane.proxy().logCorrupt(log, corruption));
             return false;

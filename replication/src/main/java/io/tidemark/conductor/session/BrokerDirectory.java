@@ -30,7 +30,7 @@ public interface BrokerDirectory {
      * Persists that all incarnations so far may have lost data. Succeeds even on an I/O error: this process remembers
      * the loss, and the next one finds an unclean shutdown.
      */
-    CompletionStage<Void> noteLoss();
+    CompletionStage<Void> recordLoss();
 
     /** Returns the highest controller epoch seen, or -1. */
     long controllerEpoch();

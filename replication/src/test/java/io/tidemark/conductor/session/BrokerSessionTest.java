@@ -432,8 +432,8 @@ class BrokerSessionTest {
                 }
 
                 @Override
-                public CompletionStage<Void> noteLoss() {
-                    return directory.noteLoss();
+                public CompletionStage<Void> recordLoss() {
+                    return directory.recordLoss();
                 }
 
                 @Override

@@ -41,7 +41,7 @@ final class FakeDirectory implements BrokerDirectory {
     }
 
     @Override
-    public CompletionStage<Void> noteLoss() {
+    public CompletionStage<Void> recordLoss() {
         intactSince = -1;
         return CompletableFuture.completedStage(null);
     }
