@@ -167,7 +167,7 @@ class NettyTransportTest {
         int port;
         // A port that is bound but does not listen refuses connections, and no other test can take it.
         try (Socket reserved = new Socket()) {
-            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             port = reserved.getLocalPort();
             transport.connect("127.0.0.1", port, TIMEOUT_NS, client);
             until(client::isClosed);
