@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * collector. Close it once, and do not use the bytes afterwards.
  */
 public final class PooledBuffer implements AutoCloseable {
-    private static final int CAPACITY = 64 * 1024;
+    private static final int CAPACITY = 256 * 1024;
     private static final Queue<PooledBuffer> FREE = new ConcurrentLinkedQueue<>();
 
     private final ByteBuffer bytes = ByteBuffer.allocateDirect(CAPACITY);
