@@ -43,6 +43,12 @@ public final class BatchChecksum {
             scratch = chunk;
         }
         crc.reset();
+        if (length <= SCRATCH_LENGTH) {
+            // The loop below keeps its variables on the stack across the calls, which is slow for small batches.
+            buffer.getBytes(index, chunk, 0, length);
+            crc.update(chunk, 0, length);
+            return (int) crc.getValue();
+        }
         int at = index;
         int left = length;
         while (left > 0) {

@@ -61,39 +61,54 @@ public final class RecordFields {
     }
 
     /**
-     * Reads a record without headers whose varints are short, in three buffer accesses instead of one per byte.
-     * Returns {@link #UNCOMMON} for any other bytes, valid or not.
+     * Reads a record without headers whose varints are short, in two or three buffer accesses instead of one per byte.
+     * Returns {@link #UNCOMMON} for any other bytes, valid or not. The branches per varint size predict well and keep
+     * the shifts constant.
      */
     private int readCommon(DirectBuffer buffer, int index, int limit) {
         long word = buffer.getLong(index, LITTLE_ENDIAN);
         final int length = shortVarint(word);
-        final int lengthBytes = shortVarintBytes(word);
+        int size = 1 + decode(length);
+        // Where the key length is. Positions are relative to the record, so that they cannot overflow.
+        int at = 4;
+        if ((byte) word < 0) {
+            size++;
+            at++;
+            word >>>= Byte.SIZE;
+        }
         // Also skips the attributes.
-        word >>>= Byte.SIZE * (lengthBytes + 1);
+        word >>>= 2 * Byte.SIZE;
         final int timestamp = shortVarint(word);
-        final int timestampBytes = shortVarintBytes(word);
-        word >>>= Byte.SIZE * timestampBytes;
+        if ((byte) word < 0) {
+            at++;
+            word >>>= Byte.SIZE;
+        }
+        word >>>= Byte.SIZE;
         final int offset = shortVarint(word);
-        final int offsetBytes = shortVarintBytes(word);
-        final int key = (byte) (word >>> (Byte.SIZE * offsetBytes));
-        // Positions are relative to the record, so that they cannot overflow.
-        final int size = lengthBytes + decode(length);
-        final int keyAt = lengthBytes + timestampBytes + offsetBytes + 2;
-        final int valueLengthAt = keyAt + (key >> 1);
+        if ((byte) word < 0) {
+            at++;
+            word >>>= Byte.SIZE;
+        }
+        final int key = (byte) (word >>> Byte.SIZE);
+        final int valueLengthAt = at + 1 + (key >> 1);
         if ((length | timestamp | offset | key) < 0 || size > limit - index || valueLengthAt + Short.BYTES > size) {
             return UNCOMMON;
         }
         timestampDelta = decode(timestamp);
         offsetDelta = decode(offset);
-        keyOffset = index + keyAt;
+        keyOffset = index + at + 1;
         keyLength = decode(key);
-        return keyLength < -1 ? UNCOMMON : readCommonValue(buffer, index + valueLengthAt, index + size);
+        if (keyLength < -1) {
+            return UNCOMMON;
+        }
+        final boolean isInWord = key <= 1 && valueLengthAt + Short.BYTES <= Long.BYTES;
+        word = isInWord ? word >>> (2 * Byte.SIZE) : buffer.getShort(index + valueLengthAt, LITTLE_ENDIAN);
+        return readCommonValue(buffer, word, index + valueLengthAt, index + size);
     }
 
-    private int readCommonValue(DirectBuffer buffer, int index, int end) {
-        final long word = buffer.getShort(index, LITTLE_ENDIAN);
+    private int readCommonValue(DirectBuffer buffer, long word, int index, int end) {
         final int value = shortVarint(word);
-        valueOffset = index + shortVarintBytes(word);
+        valueOffset = index + ((byte) word >= 0 ? 1 : 2);
         valueLength = decode(value);
         headersOffset = end;
         headersCount = 0;
@@ -105,10 +120,6 @@ public final class RecordFields {
     private static int shortVarint(long word) {
         final int first = (byte) word;
         return first >= 0 ? first : (first & 0x7f) | ((byte) (word >> Byte.SIZE) << 7);
-    }
-
-    private static int shortVarintBytes(long word) {
-        return (byte) word >= 0 ? 1 : 2;
     }
 
     private static int decode(int zigZag) {
