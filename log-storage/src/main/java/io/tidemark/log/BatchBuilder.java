@@ -28,6 +28,9 @@ public final class BatchBuilder {
     /** Non-negative values of this many bits take at most two bytes as a varint. */
     private static final int SHORT_VARINT_BITS = 13;
 
+    /** The varint of -1. */
+    private static final long NULL_LENGTH = 1;
+
     private final UnsafeBuffer buffer;
     private final BatchChecksum checksum = new BatchChecksum();
     /** The same memory, as the target of copies from byte buffers. Its limit never changes. */
@@ -189,6 +192,60 @@ public final class BatchBuilder {
      * @throws IllegalStateException if the record may not fit, see {@link #hasRoomFor}, or the batch is built
      */
     public void append(
+            long timestamp, byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
+        if (headers == null && value != null && isCommon(timestamp, key, value)) {
+            appendCommon(timestamp, key, value);
+        } else {
+            appendAny(timestamp, key, value, headers);
+        }
+    }
+
+    /** Whether the record may follow earlier ones, has a one-byte key length and needs no varint above two bytes. */
+    private boolean isCommon(long timestamp, byte @Nullable [] key, byte[] value) {
+        final int keyBytes = key == null ? 0 : key.length;
+        final long bound = sizeBound(keyBytes, value.length);
+        return !isBuilt
+                && recordCount > 0
+                && timestamp >= baseTimestamp
+                && shortVarintSize(keyBytes) == 1
+                && (bound | (timestamp - baseTimestamp) | recordCount) >>> SHORT_VARINT_BITS == 0
+                && bound <= buffer.capacity() - length;
+    }
+
+    /** Writes the same bytes as {@link #appendAny}. A store may pass its fields' end, but not the size bound. */
+    private void appendCommon(long timestamp, byte @Nullable [] key, byte[] value) {
+        final UnsafeBuffer target = buffer;
+        final int delta = (int) (timestamp - baseTimestamp);
+        // The attributes, which are 0, the timestamp delta, the offset delta and the key length.
+        final int offsetAt = 1 + shortVarintSize(delta);
+        final int keyLengthAt = offsetAt + shortVarintSize(recordCount);
+        final long fields = (shortVarint(delta) << Byte.SIZE) | (shortVarint(recordCount) << (Byte.SIZE * offsetAt));
+        final int valueLengthAt = keyLengthAt + 1 + (key == null ? 0 : key.length);
+        final int body = valueLengthAt + shortVarintSize(value.length) + value.length + 1;
+        final int start = length + shortVarintSize(body);
+        target.putShort(length, (short) shortVarint(body), LITTLE_ENDIAN);
+        if (key == null) {
+            final long lengths = NULL_LENGTH | (shortVarint(value.length) << Byte.SIZE);
+            target.putLong(start, fields | (lengths << (Byte.SIZE * keyLengthAt)), LITTLE_ENDIAN);
+        } else {
+            putKey(start, fields, keyLengthAt, key, value.length);
+        }
+        final int headersAt = start + body - 1;
+        target.putBytes(headersAt - value.length, value);
+        target.putByte(headersAt, (byte) 0);
+        length = start + body;
+        recordCount++;
+        maxTimestamp = Math.max(maxTimestamp, timestamp);
+    }
+
+    private void putKey(int start, long fields, int keyLengthAt, byte[] key, int valueLength) {
+        final int keyAt = start + keyLengthAt + 1;
+        buffer.putLong(start, fields | (shortVarint(key.length) << (Byte.SIZE * keyLengthAt)), LITTLE_ENDIAN);
+        buffer.putBytes(keyAt, key);
+        buffer.putShort(keyAt + key.length, (short) shortVarint(valueLength), LITTLE_ENDIAN);
+    }
+
+    private void appendAny(
             long timestamp, byte @Nullable [] key, byte @Nullable [] value, @Nullable RecordHeaders headers) {
         final int keyLength = key == null ? -1 : key.length;
         final int valueLength = value == null ? -1 : value.length;
