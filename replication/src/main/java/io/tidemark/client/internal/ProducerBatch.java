@@ -40,7 +40,9 @@ final class ProducerBatch {
     /** By record. Null repeats the previous callback, which saves the garbage collector's write barrier. */
     private @Nullable OffsetCallback[] callbacks = new OffsetCallback[CALLBACKS_MIN];
 
-    private @Nullable OffsetCallback lastCallback;
+    /** The index of the latest callback. Storing the callback itself would cost a write barrier. */
+    private int lastStored;
+
     private int callbackCount;
     private int fillBytes;
     private int failedAttempts;
@@ -90,6 +92,7 @@ final class ProducerBatch {
 
     void begin(long nowNs, long deadline) {
         builder.reset();
+        lastStored = 0;
         callbackCount = 0;
         failedAttempts = 0;
         createdNs = nowNs;
@@ -125,9 +128,9 @@ final class ProducerBatch {
         if (builder.recordCount() == callbackCount) {
             return false;
         }
-        if (callback != lastCallback) {
+        if (callback != callbacks[lastStored]) {
             callbacks[callbackCount] = callback;
-            lastCallback = callback;
+            lastStored = callbackCount;
         }
         callbackCount++;
         return true;
@@ -243,7 +246,6 @@ final class ProducerBatch {
     void complete(String topic, int partition, ClientAgent agent) {
         // A late reply must not match the batch after it is reused.
         attempt++;
-        lastCallback = null;
         OffsetCallback callback = null;
         for (int i = 0; i < callbackCount; i++) {
             if (callbacks[i] != null) {
