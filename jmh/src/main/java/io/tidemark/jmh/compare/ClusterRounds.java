@@ -31,6 +31,8 @@ final class ClusterRounds {
     }
 
     void run(Path target) throws InterruptedException {
+        // An earlier section's samples did not take turns with these clusters.
+        sources.forEach(samples::forget);
         try {
             for (ClusterType type :
                     sources.stream().map(Source.Cluster::type).distinct().toList()) {

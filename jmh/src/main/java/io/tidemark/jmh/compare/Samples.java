@@ -19,6 +19,11 @@ final class Samples {
         failures.putIfAbsent(source, reason);
     }
 
+    void forget(Source source) {
+        samples.remove(source);
+        failures.remove(source);
+    }
+
     boolean hasFailed(Source source) {
         return failures.containsKey(source);
     }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,16 @@ class CompareTest {
         List<Result> rows = Report.read(root.resolve("out.json")).rows();
         assertTrue(rows.get(0).series().get(0).failure().contains("kafka.classpath"));
         assertTrue(rows.get(1).series().get(0).failure().contains("jraft.classpath"));
+    }
+
+    @Test
+    void aSectionDiscardsTheSamplesOfAnEarlierOne() throws Exception {
+        Row row = Rows.select(List.of("produce")).get(0);
+        Source.Cluster kafka = (Source.Cluster) row.figures().get(1).source();
+        Samples samples = new Samples();
+        samples.add(kafka, Map.of("rate", 1.0));
+        new ClusterRounds(List.of(kafka), Effort.QUICK, samples).run(root);
+        assertEquals(List.of(), samples.result(row).series().get(1).samples());
     }
 
     @Test
