@@ -13,6 +13,8 @@ public enum ClusterType {
     TIDEMARK_EMBEDDED(null, Load.Option.FSYNC),
     /** Three brokers and the leader's producer in one JVM. */
     TIDEMARK_ONE_JVM(null, Load.Option.FSYNC),
+    /** The same, with each broker invoked by a host thread that yields when idle. */
+    TIDEMARK_YIELDING(null, Load.Option.NONE),
     /** Three broker JVMs and a JVM with Kafka's client. */
     TIDEMARK_LISTENER(null, Load.Option.NONE),
     /** Three broker JVMs and a client JVM. */
@@ -45,6 +47,7 @@ public enum ClusterType {
             case TIDEMARK_TLS -> TidemarkCluster.withTls(directory);
             case TIDEMARK_EMBEDDED -> new TidemarkCluster(directory, 1);
             case TIDEMARK_ONE_JVM -> new TidemarkCluster(directory, 3);
+            case TIDEMARK_YIELDING -> TidemarkCluster.yielding(directory);
             case TIDEMARK_LISTENER -> new KafkaClients(ListenerCluster.start(directory));
             case KAFKA -> new KafkaClients(KafkaCluster.start(directory));
             case JRAFT -> new JraftCluster(directory);

@@ -19,22 +19,29 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Brokers and a producer with default settings. ZooKeeper runs in this JVM. */
 final class TidemarkCluster implements RunningCluster {
     private final Client client;
     private final boolean isEmbedded;
+    private final @Nullable YieldingHosts hosts;
     private int topics;
 
     /** Runs the first {@code localBrokers} in this JVM. If there is one, it hosts the client and leads everything. */
     TidemarkCluster(Path directory, int localBrokers) throws IOException {
+        this(directory, localBrokers, null);
+    }
+
+    private TidemarkCluster(Path directory, int localBrokers, @Nullable YieldingHosts hosts) throws IOException {
+        this.hosts = hosts;
         String coordination = "zk://" + Startup.HOST + ":"
                 + LoopbackZooKeeper.start(directory).getClientPort() + "/bench";
         for (int id = localBrokers; id < Startup.NODES; id++) {
             Jvm.startNode(directory, TidemarkCluster.class, directory.toString(), coordination, Integer.toString(id));
         }
         List<Broker> local = IntStream.range(0, localBrokers)
-                .mapToObj(id -> start(directory, coordination, id))
+                .mapToObj(id -> start(directory, coordination, id, hosts))
                 .toList();
         Startup.await(
                 "the brokers to start",
@@ -49,6 +56,10 @@ final class TidemarkCluster implements RunningCluster {
             var cluster = client.admin().describeCluster();
             return cluster.brokers().size() == Startup.NODES && cluster.controller() >= 0;
         });
+    }
+
+    static TidemarkCluster yielding(Path directory) throws IOException {
+        return new TidemarkCluster(directory, Startup.NODES, new YieldingHosts());
     }
 
     static TidemarkCluster withTls(Path directory) throws IOException {
@@ -71,16 +82,16 @@ final class TidemarkCluster implements RunningCluster {
     /** Runs one broker. */
     public static void main(String[] arguments) {
         Jvm.haltWithParent();
-        start(Path.of(arguments[0]), arguments[1], Integer.parseInt(arguments[2]));
+        start(Path.of(arguments[0]), arguments[1], Integer.parseInt(arguments[2]), null);
     }
 
-    private static Broker start(Path directory, String coordination, int id) {
-        Broker broker = Broker.start(BrokerConfig.builder()
+    private static Broker start(Path directory, String coordination, int id, @Nullable YieldingHosts hosts) {
+        BrokerConfig.Builder config = BrokerConfig.builder()
                 .brokerId(id)
                 .dataDirectory(directory.resolve("broker-" + id))
                 .coordination(coordination)
-                .security(security(directory))
-                .build());
+                .security(security(directory));
+        Broker broker = hosts == null ? Broker.start(config.build()) : hosts.start(config);
         try {
             Files.createFile(startedFile(directory, id));
         } catch (IOException e) {
@@ -95,6 +106,7 @@ final class TidemarkCluster implements RunningCluster {
 
     @Override
     public Sender open(Load load, Runnable onCommit) {
+        pauseHosts(false);
         String topic = "bench-" + topics++;
         List<List<Integer>> assignment = IntStream.range(0, load.partitions())
                 .map(partition -> isEmbedded ? 0 : partition)
@@ -108,6 +120,12 @@ final class TidemarkCluster implements RunningCluster {
                         .build());
         Startup.await("a full ISR", () -> hasFullIsr(topic));
         return new TopicSender(topic, load, onCommit);
+    }
+
+    private void pauseHosts(boolean isPaused) {
+        if (hosts != null) {
+            hosts.setPaused(isPaused);
+        }
     }
 
     private boolean hasFullIsr(String topic) {
@@ -167,6 +185,7 @@ final class TidemarkCluster implements RunningCluster {
                         .sum();
             }
             client.admin().deleteTopic(topic);
+            pauseHosts(true);
             return records;
         }
     }

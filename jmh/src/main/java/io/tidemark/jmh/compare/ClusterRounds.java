@@ -84,7 +84,7 @@ final class ClusterRounds {
         return Duration.ofSeconds(
                 switch (type) {
                     case TIDEMARK_TCP, TIDEMARK_TLS, TIDEMARK_EMBEDDED, TIDEMARK_LISTENER, KAFKA -> 70;
-                    case TIDEMARK_ONE_JVM, JRAFT -> 40;
+                    case TIDEMARK_ONE_JVM, TIDEMARK_YIELDING, JRAFT -> 40;
                     case AERON -> 12;
                 });
     }

@@ -135,6 +135,7 @@ final class Rows {
                 String id = (pace == Pace.FIXED_RATE ? "-fixed-" : "-") + metric;
                 String title = (pace == Pace.FIXED_RATE ? "Fixed rate, " : "One in flight, ") + metric;
                 Figure ours = cluster(OURS, ClusterType.TIDEMARK_ONE_JVM, load, metric);
+                Figure yieldingAeron = cluster("yielding Aeron", ClusterType.AERON, yielding, metric);
                 add(
                         "latency-jraft" + id,
                         title,
@@ -151,14 +152,15 @@ final class Rows {
                         1.0,
                         ours,
                         cluster("Aeron", ClusterType.AERON, load, metric));
+                add("latency-aeron-yield" + id, title, "µs", Kind.TIME, 1.0, ours, yieldingAeron);
                 add(
-                        "latency-aeron-yield" + id,
-                        title,
+                        "latency-yielding" + id,
+                        title + ", yielding hosts",
                         "µs",
                         Kind.TIME,
                         1.0,
-                        ours,
-                        cluster("yielding Aeron", ClusterType.AERON, yielding, metric));
+                        cluster(OURS, ClusterType.TIDEMARK_YIELDING, load, metric),
+                        yieldingAeron);
             }
         }
     }
