@@ -6,7 +6,6 @@ import io.tidemark.log.codec.Decompressor;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.BatchHeader;
 import io.tidemark.log.format.BatchValidator;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -21,7 +20,6 @@ public final class RecordBatch {
     private static final int RETAINED_BYTES_MAX = 4 << 20;
 
     private final BatchChecksum checksum = new BatchChecksum();
-    private final BatchHeader header = new BatchHeader();
     private final RecordCursor cursor = new RecordCursor();
     private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
     private int index;
@@ -45,8 +43,8 @@ public final class RecordBatch {
             throw new IndexOutOfBoundsException(
                     "index=" + index + ", length=" + length + ", capacity=" + buffer.capacity());
         }
-        if (!header.read(buffer, index, length)) {
-            final BatchDefect defect = BatchValidator.checkHeader(buffer, index, length, Integer.MAX_VALUE);
+        final BatchDefect defect = BatchValidator.checkHeader(buffer, index, length, Integer.MAX_VALUE);
+        if (defect != BatchDefect.NONE) {
             throw new InvalidBatchException("invalid record batch: " + defect.textAt(buffer, index, length) + ", index="
                     + index + ", length=" + length + "; pass whole batches");
         }
@@ -55,7 +53,7 @@ public final class RecordBatch {
             this.buffer = buffer;
         }
         this.index = index;
-        this.size = header.size();
+        this.size = (int) BatchDescriptor.sizeInBytes(buffer, index);
         return this;
     }
 
@@ -229,7 +227,7 @@ public final class RecordBatch {
         }
     }
 
-    private int lastOffsetDelta() {
+    int lastOffsetDelta() {
         return buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN);
     }
 
@@ -246,12 +244,13 @@ public final class RecordBatch {
      * @throws InvalidBatchException if the records cannot be decompressed
      */
     public RecordCursor records() {
-        if ((header.attributes() & BatchDescriptor.COMPRESSION_MASK) == 0) {
-            return cursor.wrap(this, header, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
+        final int attributes = attributes();
+        if ((attributes & BatchDescriptor.COMPRESSION_MASK) == 0) {
+            return cursor.wrap(this, attributes, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
         }
         final Decompressor opener = decompressor();
         final int length = opener.open(buffer, index, size);
-        return cursor.wrap(this, header, opener.buffer(), 0, length);
+        return cursor.wrap(this, attributes, opener.buffer(), 0, length);
     }
 
     /**

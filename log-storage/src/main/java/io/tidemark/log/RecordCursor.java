@@ -2,7 +2,6 @@ package io.tidemark.log;
 
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.BatchHeader;
 import io.tidemark.log.format.RecordFields;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -29,16 +28,16 @@ public final class RecordCursor {
     RecordCursor() {}
 
     /** Positions the cursor before the first record. */
-    RecordCursor wrap(RecordBatch batch, BatchHeader header, DirectBuffer records, int from, int to) {
+    RecordCursor wrap(RecordBatch batch, int attributes, DirectBuffer records, int from, int to) {
         if (buffer != records) {
             // Storing a reference costs a GC barrier.
             buffer = records;
         }
         baseOffset = batch.baseOffset();
-        lastDelta = header.lastOffsetDelta();
-        isAppendTime = (header.attributes() & BatchDescriptor.TIMESTAMP_TYPE_MASK) != 0;
+        lastDelta = batch.lastOffsetDelta();
+        isAppendTime = (attributes & BatchDescriptor.TIMESTAMP_TYPE_MASK) != 0;
         baseTimestamp = isAppendTime ? batch.maxTimestamp() : batch.baseTimestamp();
-        recordCount = header.recordCount();
+        recordCount = batch.recordCount();
         limit = to;
         next = from;
         number = -1;

@@ -29,21 +29,16 @@ public final class BatchValidator {
         if (available < BatchDescriptor.HEADER_LENGTH) {
             return BatchDefect.SHORT_HEADER;
         }
-        if (size > available) {
-            return BatchDefect.BAD_LENGTH;
-        }
-        return checkFields(
-                buffer,
-                index,
-                BatchDescriptor.attributes(buffer, index),
-                BatchDescriptor.recordCount(buffer, index),
-                buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN));
+        return size > available ? BatchDefect.BAD_LENGTH : checkFields(buffer, index);
     }
 
-    static BatchDefect checkFields(DirectBuffer buffer, int index, int attributes, int count, int lastDelta) {
+    private static BatchDefect checkFields(DirectBuffer buffer, int index) {
+        final int attributes = BatchDescriptor.attributes(buffer, index);
         if ((attributes & BatchDescriptor.COMPRESSION_MASK) > BatchDescriptor.COMPRESSION_MAX) {
             return BatchDefect.BAD_ATTRIBUTES;
         }
+        final int count = BatchDescriptor.recordCount(buffer, index);
+        final int lastDelta = buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN);
         if (count < 0 || lastDelta < 0 || count > lastDelta + 1L) {
             return BatchDefect.BAD_COUNT;
         }
