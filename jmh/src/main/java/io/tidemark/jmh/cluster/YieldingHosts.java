@@ -14,9 +14,10 @@ final class YieldingHosts {
 
     private volatile boolean isPaused;
 
-    Broker start(BrokerConfig.Builder config) {
+    Broker start(BrokerConfig.Builder builder) {
+        BrokerConfig config = builder.threading(ThreadingMode.INVOKER).build();
         CompletableFuture<Broker> started = new CompletableFuture<>();
-        new Thread(() -> host(config.threading(ThreadingMode.INVOKER).build(), started), "host").start();
+        new Thread(() -> host(config, started), "host").start();
         return started.join();
     }
 
@@ -29,7 +30,7 @@ final class YieldingHosts {
         Broker broker;
         try {
             broker = Broker.start(config);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             started.completeExceptionally(e);
             return;
         }
