@@ -15,6 +15,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public final class Segment {
     private volatile @Nullable MappedFile mapping;
     private volatile boolean retired;
     private volatile boolean sealed;
+    private final AtomicInteger fsyncs = new AtomicInteger();
     private boolean pinned;
     private boolean held;
     /** Whether {@link #mapping} was installed by a writer. */
@@ -451,8 +453,14 @@ public final class Segment {
             if (hasUnusedWritableMapping()) {
                 evict();
             }
+            fsyncs.incrementAndGet();
             file.force();
         }
+    }
+
+    /** Returns how many fsyncs have begun. The count may wrap around. */
+    int fsyncs() {
+        return fsyncs.get();
     }
 
     private synchronized boolean hasUnusedWritableMapping() {

@@ -16,8 +16,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes batches to the active segment: small ones through its mapping, others through its channel. The mapping is
- * written only where zeros have allocated the blocks, so a full disk causes an exception and never a SIGBUS.
+ * Writes batches to the active segment: small ones through its mapping unless fsyncs are frequent, others through its
+ * channel. The mapping is written only where zeros have allocated the blocks, so a full disk causes an exception and
+ * never a SIGBUS.
  *
  * <p>Only the owner thread writes. The maintenance thread preallocates, as does the owner when it runs out of space.
  * The monitor serializes writes beyond the allocated part, and is not taken by a write that has room.
@@ -48,6 +49,11 @@ public final class SegmentWriter {
      * µs of CPU and writing the page costs 0.9 µs.
      */
     private static final int WRITTEN_MIN = PAGE;
+    /**
+     * Up to so many small batches per fsync, system calls cost less than the mapping. An fsync write-protects the page,
+     * so the next store faults, and the next fsync writes the whole {@link #STEP} instead of one block.
+     */
+    private static final int WRITES_PER_FSYNC_MAX = 16;
     /** Minimum length written without a copy or preallocation. Shorter writes into a hole cost more than both. */
     private static final int LARGE_MIN = 32 * 1024;
     /** Hysteresis, so that a few batches of another size do not change how pages are prepared. */
@@ -91,6 +97,14 @@ public final class SegmentWriter {
     private volatile boolean isFilling = true;
     /** Bytes of a rejected batch may remain between {@link #allocated} and this position. The appender's. */
     private int staleEnd;
+
+    private int fsyncsSeen;
+    /** Small batches since the last fsync began. The appender's. */
+    private long smallBatches;
+    /** Whether the last fsync covered at most {@link #WRITES_PER_FSYNC_MAX} of them. The appender's. */
+    private boolean isFsyncedOften;
+    /** Whether the last batch was stored into the mapping. The appender's. */
+    private boolean isMapped;
 
     private boolean stopped;
     private int gathered;
@@ -239,7 +253,8 @@ public final class SegmentWriter {
     public boolean store(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
-        if (balance == BALANCE_MAX && isMapped(length)) {
+        isMapped = chooseMapping(length);
+        if (balance == BALANCE_MAX && isMapped) {
             // After a run of small batches, neither balance can rise further.
             reserve(length);
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
@@ -248,7 +263,6 @@ public final class SegmentWriter {
         if (!isLarge || segment.size() < staleEnd) {
             reserve(length);
         }
-        final boolean isMapped = isMapped(length);
         balance = weighed(balance, isMapped, length);
         fillBalance = weighed(fillBalance, !isLarge, length);
         if (isStoring != balance >= 0 || isFilling != fillBalance >= 0) {
@@ -272,9 +286,18 @@ public final class SegmentWriter {
         return true;
     }
 
-    /** On a copy-on-write file system any write can run out of space, so none uses the mapping. */
-    private boolean isMapped(int length) {
-        return length < WRITTEN_MIN && !isCopyOnWrite && !settings.isGathering();
+    private boolean chooseMapping(int length) {
+        // On a copy-on-write file system any write can run out of space, so none uses the mapping.
+        if (length >= WRITTEN_MIN || isCopyOnWrite || settings.isGathering()) {
+            return false;
+        }
+        final int fsyncs = segment.fsyncs();
+        if (fsyncs != fsyncsSeen) {
+            fsyncsSeen = fsyncs;
+            isFsyncedOften = smallBatches <= WRITES_PER_FSYNC_MAX;
+            smallBatches = 0;
+        }
+        return ++smallBatches > WRITES_PER_FSYNC_MAX || !isFsyncedOften;
     }
 
     private static int weighed(int sum, boolean adds, int length) {
@@ -354,8 +377,7 @@ public final class SegmentWriter {
     /** Indexes the stored batch and shows it to readers of this segment, unless it was only buffered. */
     public void publish(long lastOffset, int length) {
         final int at = segment.size();
-        final long maxTimestamp =
-                isMapped(length) ? BatchDescriptor.maxTimestamp(buffer, at) : channel.maxTimestamp(gathered);
+        final long maxTimestamp = isMapped ? BatchDescriptor.maxTimestamp(buffer, at) : channel.maxTimestamp(gathered);
         index.add(lastOffset, at + gathered, length, maxTimestamp);
         if (gathers()) {
             gathered += length;
