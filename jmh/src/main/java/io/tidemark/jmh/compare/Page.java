@@ -54,8 +54,11 @@ final class Page {
             Report report = reports.get(i);
             String ids = report.rows().stream()
                     .filter(published::contains)
-                    .map(Page::id)
-                    .collect(Collectors.joining(", "));
+                    .map(row -> hasWholeSection(report, row, published)
+                            ? row.heading().section()
+                            : id(row))
+                    .distinct()
+                    .collect(Collectors.joining("; "));
             if (!ids.isEmpty()) {
                 cells(
                         i == 0 ? first : ids,
@@ -66,6 +69,13 @@ final class Page {
                         report.peers());
             }
         }
+    }
+
+    private static boolean hasWholeSection(Report report, Result row, Collection<Result> published) {
+        String section = row.heading().section();
+        return published.stream()
+                .filter(other -> other.heading().section().equals(section))
+                .allMatch(report.rows()::contains);
     }
 
     private void section(Path page, String title, List<Result> rows) throws IOException {

@@ -64,6 +64,19 @@ class CompareTest {
     }
 
     @Test
+    void aRunThatReplacesAWholeSectionIsListedByItsTitle() throws Exception {
+        Path page = Files.createDirectory(root.resolve("docs")).resolve("PERFORMANCE.md");
+        Files.writeString(page, Page.BEGIN + "\n" + Page.END);
+        String first = save("first", result("a", Row.Kind.TIME, 1.0), result("b", Row.Kind.TIME, 1.0));
+        String part = save("part", result("a", Row.Kind.TIME, 2.0));
+        String whole = save("whole", result("a", Row.Kind.TIME, 3.0), result("b", Row.Kind.TIME, 3.0));
+        Compare.run(root, "--page", first, part);
+        assertTrue(Files.readString(page).contains("| `a` | 2026-01-01 | part |"));
+        Compare.run(root, "--page", first, whole);
+        assertTrue(Files.readString(page).contains("| Some work | 2026-01-01 | whole |"));
+    }
+
+    @Test
     void failuresAreRecordedAndTheRunContinues() throws Exception {
         Row againstKafka = Rows.select(List.of("produce")).get(0);
         Row unresolvedPeer =
