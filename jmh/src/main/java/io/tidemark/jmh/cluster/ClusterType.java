@@ -17,6 +17,10 @@ public enum ClusterType {
     TIDEMARK_YIELDING(null, Load.Option.NONE),
     /** Three broker JVMs and a JVM with Kafka's client. */
     TIDEMARK_LISTENER(null, Load.Option.NONE),
+    /** Only the sockets, checksums and file writes of {@link #TIDEMARK_TCP}. */
+    BARE_TCP(null, Load.Option.NONE),
+    /** The same for {@link #TIDEMARK_EMBEDDED}. */
+    BARE_EMBEDDED(null, Load.Option.NONE),
     /** Three broker JVMs and a client JVM. */
     KAFKA("kafka", Load.Option.NONE),
     /** Three nodes in one JVM; tasks are applied at the leader. */
@@ -32,7 +36,7 @@ public enum ClusterType {
         this.option = option;
     }
 
-    /** Returns the profile of {@code peers/pom.xml} that has the system's jars, or null for Tidemark. */
+    /** Returns the profile of {@code peers/pom.xml} that has the system's jars, or null if it needs none. */
     public @Nullable String peer() {
         return peer;
     }
@@ -49,6 +53,8 @@ public enum ClusterType {
             case TIDEMARK_ONE_JVM -> new TidemarkCluster(directory, 3);
             case TIDEMARK_YIELDING -> TidemarkCluster.yielding(directory);
             case TIDEMARK_LISTENER -> new KafkaClients(ListenerCluster.start(directory));
+            case BARE_TCP -> new BareCluster(directory, false);
+            case BARE_EMBEDDED -> new BareCluster(directory, true);
             case KAFKA -> new KafkaClients(KafkaCluster.start(directory));
             case JRAFT -> new JraftCluster(directory);
             case AERON -> new AeronNodes(directory);

@@ -85,7 +85,7 @@ final class ClusterRounds {
                 switch (type) {
                     case TIDEMARK_TCP, TIDEMARK_TLS, TIDEMARK_EMBEDDED, TIDEMARK_LISTENER, KAFKA -> 70;
                     case TIDEMARK_ONE_JVM, TIDEMARK_YIELDING, JRAFT -> 40;
-                    case AERON -> 12;
+                    case AERON, BARE_TCP, BARE_EMBEDDED -> 12;
                 });
     }
 

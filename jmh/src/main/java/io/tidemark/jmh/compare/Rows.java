@@ -23,6 +23,7 @@ final class Rows {
 
     private Rows() {
         throughput();
+        ioLimit();
         kafkaClient();
         coldStart();
         tls();
@@ -70,6 +71,29 @@ final class Rows {
                     bytes == 100 ? 8.0 : 3.0,
                     cluster(OURS, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
                     kafka);
+        }
+    }
+
+    /** These rows stay in the previous section, so that the limit is measured in the same rounds. */
+    private void ioLimit() {
+        for (int bytes : VALUE_BYTES) {
+            Load load = new Load(Pace.THROUGHPUT, bytes, 3, Option.NONE);
+            add(
+                    "produce-io-tcp-" + bytes,
+                    size(bytes) + ", over TCP",
+                    "records/s",
+                    Kind.RATE,
+                    null,
+                    cluster(OURS, ClusterType.TIDEMARK_TCP, load, "rate"),
+                    cluster("I/O alone", ClusterType.BARE_TCP, load, "rate"));
+            add(
+                    "produce-io-embedded-" + bytes,
+                    size(bytes) + ", embedded",
+                    "records/s",
+                    Kind.RATE,
+                    null,
+                    cluster(OURS, ClusterType.TIDEMARK_EMBEDDED, load, "rate"),
+                    cluster("I/O alone", ClusterType.BARE_EMBEDDED, load, "rate"));
         }
     }
 
