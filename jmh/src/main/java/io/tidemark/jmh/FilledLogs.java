@@ -23,7 +23,7 @@ final class FilledLogs {
     }
 
     static Log open(Path directory) {
-        return Log.open(
+        return Log.openSingleWriter(
                 directory, LogConfig.builder().segmentBytes(SEGMENT_BYTES).build());
     }
 

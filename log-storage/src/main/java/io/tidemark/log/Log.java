@@ -93,8 +93,20 @@ public final class Log implements AutoCloseable {
      * @return the log
      * @throws StorageException if the directory is in use, cannot be read or is corrupt
      */
-    public static Log open(Path dir, LogConfig config) {
+    public static Log openSingleWriter(Path dir, LogConfig config) {
         return StandaloneLogRunner.openStandalone(dir, config, LogStoreConfig.defaults(), false);
+    }
+
+    /**
+     * Like {@link #openSingleWriter}.
+     *
+     * @deprecated unlike {@link #open(Path)}, it allows one appending thread and runs no maintenance; use {@link
+     *     #openShared(Path, LogConfig)} or {@link #openSingleWriter}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public static Log open(Path dir, LogConfig config) {
+        return openSingleWriter(dir, config);
     }
 
     /** Like {@link #open(Path)}, with the given settings: any thread may append, and maintenance is automatic. */

@@ -54,7 +54,7 @@ class AllocationTest {
                     .indexIntervalBytes(Integer.MAX_VALUE)
                     .timestampType(type)
                     .build();
-            try (Log log = Log.open(directory.resolve(type.name()), config)) {
+            try (Log log = Log.openSingleWriter(directory.resolve(type.name()), config)) {
                 final BatchBuilder batch = batch();
                 append(log, batch);
                 log.maintain();
@@ -75,7 +75,7 @@ class AllocationTest {
                 .indexIntervalBytes(Integer.MAX_VALUE)
                 .build();
         final BatchBuilder large = largeBatch();
-        try (Log log = Log.open(directory, config)) {
+        try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 8000; i++) {
                 log.append(large.buffer(), 0, large.length(), 0);
             }
@@ -197,7 +197,7 @@ class AllocationTest {
     // Slices, views, checksums, records and headers.
     @Test
     void shouldScanWithoutGarbage() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, batch());
             final LogSlice slice = new LogSlice();
             final RecordBatch view = new RecordBatch();

@@ -130,7 +130,7 @@ class BatchContentTest {
             builder.append(record.timestamp(), remaining(record.key()), remaining(record.value()));
         }
         builder.build(12, (short) 3, -1);
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             final UnsafeBuffer theirs = new UnsafeBuffer(array(marker));
             log.append(theirs, 0, theirs.capacity(), 0);
             log.append(builder.buffer(), 0, builder.length(), 0);
@@ -282,7 +282,7 @@ class BatchContentTest {
         final byte[] good = built(builder);
         // length, attributes, timestampDelta, offsetDelta, keyLength "key", valueLength "value", headers, ...
         final List<String> problems = new ArrayList<>();
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (final int[] change : new int[][] {
                 {61, 1, 0},
                 {61, 0x7e, 0},

@@ -82,7 +82,7 @@ class BatchFormatTest {
     @Test
     void shouldRejectEveryFlippedByte(@TempDir Path directory) {
         final UnsafeBuffer good = TestBatches.batch("one", "two", "three");
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (int i = 8; i < good.capacity(); i++) {
                 final byte[] flipped = new byte[good.capacity()];
                 good.getBytes(0, flipped);
@@ -105,13 +105,13 @@ class BatchFormatTest {
         final int size = batch.capacity();
         final LogConfig exact =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size).build();
-        try (Log log = Log.open(directory.resolve("exact"), exact)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("exact"), exact)) {
             assertEquals(0, log.append(batch, 0, size, 0));
             assertEquals(1, log.append(batch, 0, size, 0));
         }
         final LogConfig less =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size - 1).build();
-        try (Log log = Log.open(directory.resolve("less"), less)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("less"), less)) {
             assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, size, 0));
         }
     }
@@ -126,7 +126,7 @@ class BatchFormatTest {
         final byte[] array = new byte[1000];
         final UnsafeBuffer inArray = new UnsafeBuffer(array, 10, 900);
         inArray.putBytes(3, batch, 0, batch.capacity());
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(0, log.append(shifted, 50, batch.capacity(), 0));
             assertEquals(1, log.append(inArray, 3, batch.capacity(), 0));
             assertEquals(2, TestBatches.records(log, 0).size());

@@ -326,7 +326,7 @@ class CompactionTest {
         final ByteBuffer batch = ByteBuffer.allocate(size).put(bytes, 0, 61).put(packed);
         batch.putInt(BatchDescriptor.LENGTH, size - 12).putShort(BatchDescriptor.ATTRIBUTES, (short) 2);
         batch.putInt(BatchDescriptor.CRC, new BatchChecksum().sum(new UnsafeBuffer(batch), 21, size - 21));
-        try (Log log = Log.open(
+        try (Log log = Log.openSingleWriter(
                 directory,
                 table.config.segmentBytes(1 << 20).batchBytesMax(size).build())) {
             log.append(new UnsafeBuffer(batch), 0, size, 0);
@@ -383,7 +383,7 @@ class CompactionTest {
         // About ten pairs of this many keys share a 32-bit hash.
         final int keys = 300_000;
         final BatchBuilder batch = new BatchBuilder(1 << 20);
-        try (Log log = Log.open(
+        try (Log log = Log.openSingleWriter(
                 directory,
                 table.config.segmentBytes(4 << 20).batchBytesMax(1 << 20).build())) {
             for (int i = 1; i <= keys + 30_000; i++) {

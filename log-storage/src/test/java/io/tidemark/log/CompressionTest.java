@@ -134,7 +134,7 @@ class CompressionTest {
         final byte[] bytes = array(kafka.buffer());
         final List<String> expected = linesOfKafka(bytes);
         assertEquals(300, expected.size());
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             // Appending as leader opens the batch and checks its records.
             log.append(new UnsafeBuffer(bytes), 0, bytes.length, 0);
             log.forEachBatch(0, 300, batch -> {
@@ -195,7 +195,7 @@ class CompressionTest {
         builder.build(-1, (short) -1, -1);
         final RecordBatch batch = new RecordBatch().wrap(builder.buffer(), 0, builder.length());
         assertTrue(batch.records().next());
-        try (Log log = Log.open(directory.resolve("exact"), LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory.resolve("exact"), LogConfig.defaults())) {
             assertEquals(0, log.append(builder.buffer(), 0, builder.length(), 0));
         }
         builder.reset();
@@ -206,7 +206,7 @@ class CompressionTest {
         final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, batch::records);
         assertTrue(
                 String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=67108864"), rejected.getMessage());
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertThrows(InvalidBatchException.class, () -> log.append(builder.buffer(), 0, builder.length(), 0));
             assertEquals(0, log.logEndOffset());
         }
@@ -277,7 +277,7 @@ class CompressionTest {
         final CRC32C crc = new CRC32C();
         crc.update(bytes, 21, bytes.length - 21);
         batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             final InvalidBatchException rejected =
                     assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, bytes.length, 0));
             assertTrue(String.valueOf(rejected.getMessage()).contains("field=maxTimestamp"), rejected.getMessage());
@@ -290,7 +290,7 @@ class CompressionTest {
 
         public static void main(String[] arguments) {
             for (final Compression compression : Compression.values()) {
-                try (Log log = Log.open(Path.of(arguments[0], compression.label()), LogConfig.defaults())) {
+                try (Log log = Log.openSingleWriter(Path.of(arguments[0], compression.label()), LogConfig.defaults())) {
                     final BatchBuilder builder = new BatchBuilder(10_000).compression(compression);
                     builder.append(1, null, new byte[5000]);
                     builder.build(-1, (short) -1, -1);

@@ -41,7 +41,7 @@ class ConditionalAppendTest {
 
     @Test
     void shouldCountBufferedBatchesAndKeepARejectedBuilder(@TempDir Path dir) {
-        try (Log log = Log.open(
+        try (Log log = Log.openSingleWriter(
                 dir, LogConfig.builder().durability(LogDurability.FSYNCED).build())) {
             BatchBuilder batch = new BatchBuilder(1024);
             batch.append(1, null, VALUE);

@@ -113,7 +113,7 @@ class ForeignDataTest {
                 10,
                 ByteBuffer.wrap(TestBatches.replicated(12, 0, "v".repeat(9000)).byteArray()),
                 batch(13).put(22, (byte) 7));
-        try (Log log = Log.open(
+        try (Log log = Log.openSingleWriter(
                 root, LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build())) {
             assertEquals(13, log.append(new byte[1]));
         }

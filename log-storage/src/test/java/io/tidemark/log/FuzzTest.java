@@ -83,7 +83,7 @@ class FuzzTest {
         final RecordBatch view = new RecordBatch();
         int accepted = 0;
         int rejected = 0;
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (int run = 0; run < 3000 * RUNS; run++) {
                 final byte[] bad = mutated(good.get(random.nextInt(good.size())).byteArray(), random);
                 final UnsafeBuffer buffer = new UnsafeBuffer(bad);
@@ -194,7 +194,7 @@ class FuzzTest {
         final Path good = directory.resolve("good");
         final List<String> all;
         final List<String> kept;
-        try (Log log = Log.open(good, SMALL)) {
+        try (Log log = Log.openSingleWriter(good, SMALL)) {
             int number = 0;
             for (final UnsafeBuffer batch : AllKinds.ours(3)) {
                 log.append(batch, 0, batch.capacity(), number++ / 8);
@@ -287,7 +287,7 @@ class FuzzTest {
     }
 
     private static List<String> opened(Path store, boolean isPlaceKnown, String what) {
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             for (int epoch = -1; epoch < 5; epoch++) {
                 log.endOffsetForEpoch(epoch);
             }

@@ -72,7 +72,7 @@ class GoldenDirectoryTest {
     }
 
     private static void writeOurs(Path store, Compression... codecs) {
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             int number = 0;
             for (final UnsafeBuffer batch : AllKinds.ours(ROUNDS, codecs)) {
                 log.append(batch, 0, batch.capacity(), number++ / 8);
@@ -122,7 +122,7 @@ class GoldenDirectoryTest {
         KafkaLogs.copyFiles(GOLDEN.resolve(name), store.resolve("log-0"));
         // Without the store's files, the first open runs recovery and the second is clean.
         for (int i = 0; i < 2; i++) {
-            try (Log log = Log.open(store, SMALL)) {
+            try (Log log = Log.openSingleWriter(store, SMALL)) {
                 assertEquals(expected, described(log));
             }
         }

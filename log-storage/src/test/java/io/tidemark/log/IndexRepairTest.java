@@ -43,7 +43,7 @@ class IndexRepairTest {
     void writeLog() throws IOException {
         good = directory.resolve("good");
         final SplittableRandom random = new SplittableRandom(13);
-        try (Log log = Log.open(good, SMALL)) {
+        try (Log log = Log.openSingleWriter(good, SMALL)) {
             for (int i = 0; i < 80; i++) {
                 final BatchBuilder batch =
                         TimestampLookupTest.timed(Compression.NONE, 20, 2L * i + random.nextInt(60), i);
@@ -126,7 +126,7 @@ class IndexRepairTest {
     @ParameterizedTest
     @EnumSource(Corruption.class)
     void shouldServeTheSameWhenADerivedFileOfAnEmptySegmentIsCorrupt(Corruption corruption) throws IOException {
-        try (Log log = Log.open(good, SMALL)) {
+        try (Log log = Log.openSingleWriter(good, SMALL)) {
             assertEquals(100, log.truncateTo(100));
             records = TestBatches.records(log, 0);
             byTime = byTime(log);
@@ -148,7 +148,7 @@ class IndexRepairTest {
     }
 
     private void assertServed(Path store, String what) throws IOException {
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             assertFalse(log.recoveryReport().scanned(), what);
             assertEquals(byTime, byTime(log), what);
             assertEquals(records, TestBatches.records(log, 0), what);
@@ -163,12 +163,12 @@ class IndexRepairTest {
 
     /** After an append and close, the rebuilt files give the same result. */
     private void assertGoesOn(Path store, String what) throws IOException {
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             assertEquals(byTime, byTime(log), what);
             TestBatches.append(log, 9, "one more");
             assertEquals(records.size(), log.offsetForTimestamp(999), what);
         }
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             assertEquals(records.size(), log.offsetForTimestamp(999), what);
             assertEquals(byTime.get(100), log.offsetForTimestamp(99), what);
         }
@@ -190,7 +190,7 @@ class IndexRepairTest {
         assertGoesOn(swapped, "swapped");
 
         final Path other = directory.resolve("other");
-        try (Log log = Log.open(other, SMALL)) {
+        try (Log log = Log.openSingleWriter(other, SMALL)) {
             for (int i = 0; i < 80; i++) {
                 final BatchBuilder batch = TimestampLookupTest.timed(Compression.NONE, 20, 100L - i, 200L - i);
                 log.append(batch.buffer(), 0, batch.length(), i / 20);
@@ -217,7 +217,7 @@ class IndexRepairTest {
         copy(good, cut);
         final List<Long> expected;
         final List<String> kept;
-        try (Log log = Log.open(cut, SMALL)) {
+        try (Log log = Log.openSingleWriter(cut, SMALL)) {
             log.truncateTo(151);
             kept = TestBatches.records(log, 0);
             expected = byTime(log);
@@ -228,7 +228,7 @@ class IndexRepairTest {
                 Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
             }
         }
-        try (Log log = Log.open(cut, SMALL)) {
+        try (Log log = Log.openSingleWriter(cut, SMALL)) {
             assertEquals(150, log.logEndOffset());
             assertEquals(kept, TestBatches.records(log, 0));
             assertEquals(expected, byTime(log));

@@ -110,7 +110,7 @@ class KafkaDirectoryTest {
                 .map(i -> 1_700_000_000_000L + i * 9_000L)
                 .toArray();
         final List<String> expected;
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             appendAll(log, 0);
             log.truncateTo(600);
             appendAll(log, 1);
@@ -134,7 +134,7 @@ class KafkaDirectoryTest {
     // Kafka rebuilds missing indexes over our batches; they match ours byte for byte.
     @Test
     void shouldWriteTheIndexesThatKafkaBuilds() throws Exception {
-        try (Log log = Log.open(directory, CONFIG)) {
+        try (Log log = Log.openSingleWriter(directory, CONFIG)) {
             for (int i = 0; i < 6; i++) {
                 appendAll(log, i);
             }
@@ -203,13 +203,13 @@ class KafkaDirectoryTest {
                 kafka.close(theirs);
             }
             Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
-            try (Log log = Log.open(store, CONFIG)) {
+            try (Log log = Log.openSingleWriter(store, CONFIG)) {
                 assertEquals(expected, KafkaLogs.lines(log));
                 assertEquals(2, log.latestEpoch());
                 assertEquals(byTime, KafkaLogs.foundByTime(log, times), type);
                 appendAll(log, 3);
             }
-            try (Log log = Log.open(store, CONFIG)) {
+            try (Log log = Log.openSingleWriter(store, CONFIG)) {
                 assertFalse(log.recoveryReport().scanned());
                 assertEquals(expected.size() + 17L * ROUNDS, log.logEndOffset());
             }
@@ -236,7 +236,7 @@ class KafkaDirectoryTest {
         for (int turn = 0; turn < TURNS; turn++) {
             final String what = "seed=" + seed + ", turn=" + turn;
             if (turn % 2 == 0) {
-                try (Log log = Log.open(data, SMALL)) {
+                try (Log log = Log.openSingleWriter(data, SMALL)) {
                     assertEquals(left, described(log), what);
                     change(log, turn, random);
                     left = described(log);

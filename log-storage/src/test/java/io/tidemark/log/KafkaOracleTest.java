@@ -54,7 +54,7 @@ class KafkaOracleTest {
     @Test
     void shouldLetKafkaReadAClosedDirectory() throws Exception {
         final List<String> expected;
-        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             for (int i = 0; i < 30_000; i++) {
                 append(log, i / 10_000, "value-" + i, "v".repeat(i % 50));
             }
@@ -69,7 +69,7 @@ class KafkaOracleTest {
     void shouldLetKafkaReadADirectoryAfterTruncations() throws Exception {
         final List<String> expected;
         final LogSlice lease = new LogSlice();
-        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             fill(log, 0, 20_000);
             log.read(19_990, 1000, Long.MAX_VALUE, lease);
             log.truncateTo(19_995);
@@ -90,7 +90,7 @@ class KafkaOracleTest {
     @Test
     void shouldLetKafkaReadADirectoryThatStartsAtAnotherOffset() throws Exception {
         final List<String> expected;
-        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             fill(log, 0, 100);
             log.truncateFullyAndStartAt(5_000_000_000L);
             fill(log, 1, 100);
@@ -202,13 +202,13 @@ class KafkaOracleTest {
         }
         kafka.close(theirs);
         Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
-        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             assertEquals(expected, records(log, 0));
             assertEquals(new EpochEnd(1, 28_000), log.endOffsetForEpoch(1));
             append(log, 5, "ours");
             expected.add("40000@5=ours");
         }
-        try (Log log = Log.open(directory, ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             assertFalse(log.recoveryReport().scanned());
             assertEquals(expected, records(log, 0));
         }
@@ -234,7 +234,7 @@ class KafkaOracleTest {
                     i, key, value, new Header[] {new RecordHeader("a", header), new RecordHeader("", part(2))}));
         }
         final List<String> expected;
-        try (Log log = Log.open(directory.resolve("ours"), ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("ours"), ONE_MEBIBYTE)) {
             log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
             expected = KafkaLogs.lines(log);
         }
@@ -252,7 +252,7 @@ class KafkaOracleTest {
                 MemoryRecords.withRecords(CompressionTest.kafkaCodec(codec), records.toArray(new SimpleRecord[0])), 0);
         kafka.close(writer);
         Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
-        try (Log log = Log.open(directory.resolve("theirs"), ONE_MEBIBYTE)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("theirs"), ONE_MEBIBYTE)) {
             assertEquals(expected, KafkaLogs.lines(log));
         }
     }

@@ -125,7 +125,7 @@ class LargeBatchTest {
                 expected.add(i + "@3=" + value);
             }
         }
-        try (Log log = Log.open(directory, config)) {
+        try (Log log = Log.openSingleWriter(directory, config)) {
             assertTrue(expected.equals(records(log, 0)), "seed=1");
         }
     }

@@ -119,7 +119,7 @@ class LogConcurrencyTest {
         final long descriptors = descriptors(directory);
         for (int cycle = 0; cycle < 5; cycle++) {
             final LogSlice slice = new LogSlice();
-            final Log log = Log.open(directory, SMALL);
+            final Log log = Log.openSingleWriter(directory, SMALL);
             for (int i = 0; i < 500; i++) {
                 TestBatches.append(log, cycle, "value-" + i);
             }

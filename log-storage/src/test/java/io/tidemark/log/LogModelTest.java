@@ -47,7 +47,7 @@ class LogModelTest {
         System.err.println("seed=" + seed + "; replay: -Dtest=LogModelTest with this seed in @ValueSource");
         final SplittableRandom random = new SplittableRandom(seed);
         Path at = directory.resolve("run-0");
-        Log log = Log.open(at, SMALL);
+        Log log = Log.openSingleWriter(at, SMALL);
         for (int step = 0; step < 600; step++) {
             final int action = random.nextInt(100);
             if (action < 55) {
@@ -69,13 +69,13 @@ class LogModelTest {
                 while (!leases.isEmpty()) {
                     giveBack(random);
                 }
-                log = Log.open(at, SMALL);
+                log = Log.openSingleWriter(at, SMALL);
             } else {
                 final Path next = directory.resolve("run-" + (step + 1));
                 copy(at, next);
                 log.close();
                 at = next;
-                log = Log.open(at, SMALL);
+                log = Log.openSingleWriter(at, SMALL);
             }
             check(log, random, "seed=" + seed + ", step=" + step + ", action=" + action);
         }

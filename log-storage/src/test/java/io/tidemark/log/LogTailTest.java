@@ -158,7 +158,7 @@ class LogTailTest {
     void shouldNotTakeAWrongOffsetForTheEnd() throws Exception {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(directory, config)) {
+        try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 30; i++) {
                 log.append(bytes("value-" + i + "-" + "x".repeat(100)));
             }
@@ -168,7 +168,7 @@ class LogTailTest {
         final int second = 12 + ByteBuffer.wrap(content).getInt(8);
         content[second + 3] = 1;
         Files.write(file, content);
-        try (Log log = Log.open(directory, config);
+        try (Log log = Log.openSingleWriter(directory, config);
                 LogTail tail = log.tail(0)) {
             assertEquals(0, tail.next(LONG).orElseThrow().offset());
             final CorruptLogException error = assertThrows(CorruptLogException.class, () -> tail.next(Duration.ZERO));
@@ -213,7 +213,7 @@ class LogTailTest {
     // The handler sees records in place, also within large batches. The next call delivers the remaining ones.
     @Test
     void shouldHandRecordsToAHandler() throws InterruptedException {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             TestBatches.append(log, 0, "a", "b", "c", "d");
             TestBatches.append(log, 1, "e");
             try (LogTail tail = log.tail(1)) {
@@ -235,7 +235,7 @@ class LogTailTest {
     void shouldContinueOverRollsTruncationsAndDeletions() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(directory, config);
+        try (Log log = Log.openSingleWriter(directory, config);
                 LogTail tail = log.tail(0)) {
             for (int i = 0; i < 50; i++) {
                 log.append(bytes("value-" + i + "-" + "x".repeat(100)));
@@ -264,7 +264,7 @@ class LogTailTest {
     void shouldContinueOverASegmentThatStayedEmpty() throws InterruptedException {
         final LogConfig config =
                 LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
-        try (Log log = Log.open(directory, config)) {
+        try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 40; i++) {
                 TestBatches.append(log, 0, "value-" + i + "-" + "x".repeat(100));
             }
@@ -525,7 +525,7 @@ class LogTailTest {
     // A single-threaded log rejects a second thread until the first releases ownership.
     @Test
     void shouldRejectASecondOwner() throws InterruptedException {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             log.append(bytes("a"));
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final Runnable append = () -> {

@@ -34,7 +34,7 @@ class LogTest {
     // The simplest use.
     @Test
     void shouldReadWhatWasAppended() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(0, append(log, 0, "a", "b"));
             assertEquals(2, append(log, 3, "c"));
             assertEquals(3, log.logEndOffset());
@@ -48,14 +48,14 @@ class LogTest {
     @Test
     void shouldFindEveryOffsetInManySegmentsBeforeAndAfterOpeningAgain() {
         final List<String> expected = new ArrayList<>();
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             for (int i = 0; i < 500; i++) {
                 append(log, i / 100, "value-" + i);
                 expected.add(i + "@" + i / 100 + "=value-" + i);
             }
             assertEveryOffset(log, expected);
         }
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             assertFalse(log.recoveryReport().scanned());
             assertEquals(500, log.logEndOffset());
             assertEquals(4, log.latestEpoch());
@@ -80,7 +80,7 @@ class LogTest {
     @Test
     void shouldNotTakeTheErrorOfAHandlerForCorruption() {
         final InvalidBatchException rejection = new InvalidBatchException("refused by another log");
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, 0, "a");
             final BatchHandler handler = batch -> {
                 throw rejection;
@@ -92,7 +92,7 @@ class LogTest {
     // Limits of reads: bytes, offset, the end, and beyond.
     @Test
     void shouldRespectTheLimitsOfARead() {
-        try (Log log = Log.open(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
                 LogSlice slice = new LogSlice()) {
             for (int i = 0; i < 10; i++) {
                 append(log, 0, "x" + i, "y" + i);
@@ -125,7 +125,7 @@ class LogTest {
     // A truncation ends at a batch boundary, and the dead branch does not come back.
     @Test
     void shouldTruncateToABatchBoundary() {
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             for (int i = 0; i < 60; i++) {
                 append(log, i / 10, "a" + i, "b" + i);
             }
@@ -140,13 +140,13 @@ class LogTest {
             append(log, 10, "first");
             log.maintain();
         }
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             assertEquals(List.of("0@10=first"), records(log, 0));
             log.truncateFullyAndStartAt(1000);
             assertEquals(1000, log.logStartOffset());
             append(log, 11, "later");
         }
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             assertEquals(1000, log.logStartOffset());
             assertEquals(List.of("1000@11=later"), records(log, 1000));
         }
@@ -155,7 +155,7 @@ class LogTest {
     // D-10: the log starts inside a batch, which is truncated. The deleted records do not return.
     @Test
     void shouldNotEndBeforeItsStart() {
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             TestBatches.append(log, 0, "a", "b");
             TestBatches.append(log, 0, "c", "d", "e");
             assertEquals(3, log.deleteRecordsBefore(3));
@@ -163,7 +163,7 @@ class LogTest {
             assertEquals(3, log.logStartOffset());
             assertEquals(3, TestBatches.append(log, 0, "f"));
         }
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             assertEquals(3, log.logStartOffset());
             assertEquals(List.of("3@0=f"), TestBatches.records(log, 3));
         }
@@ -174,7 +174,7 @@ class LogTest {
     void shouldKeepLeasedBytesReadableAfterTruncationAndClose() {
         final LogSlice slice = new LogSlice();
         final LogSlice other = new LogSlice();
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, 0, "old-0");
             append(log, 0, "old-1");
             assertTrue(log.read(0, 1000, Long.MAX_VALUE, slice));
@@ -188,7 +188,7 @@ class LogTest {
         }
         assertEquals(List.of("0@0=old-0", "1@0=old-1"), records(other));
         other.close();
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(List.of("0@0=old-0", "1@1=new-1"), records(log, 0));
         }
     }
@@ -196,11 +196,11 @@ class LogTest {
     // ST-17: the first append after opening remaps the segment; a lease on the old mapping still counts.
     @Test
     void shouldKeepBytesThatWereLeasedBeforeTheFirstAppend() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, 0, "old-0");
             append(log, 0, "old-1");
         }
-        try (Log log = Log.open(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
                 LogSlice slice = new LogSlice()) {
             assertTrue(log.read(0, 1000, Long.MAX_VALUE, slice));
             append(log, 0, "old-2");
@@ -208,7 +208,7 @@ class LogTest {
             log.maintain();
             assertEquals(List.of("0@0=old-0", "1@0=old-1"), records(slice));
         }
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(List.of("0@0=old-0"), records(log, 0));
         }
     }
@@ -216,13 +216,13 @@ class LogTest {
     // After a delayed memory fault a write may have been lost, so the next open reads the batches.
     @Test
     void shouldCheckItsBatchesAfterItWasSuspected() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, 0, "a");
             log.suspect(new InternalError("a fault occurred in an unsafe memory access operation"));
             assertTrue(log.isFailed());
             assertThrows(StorageException.class, () -> append(log, 0, "b"));
         }
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertTrue(log.recoveryReport().scanned());
             assertEquals(List.of("0@0=a"), records(log, 0));
         }
@@ -232,14 +232,14 @@ class LogTest {
     @Test
     void shouldRollWhenARelativeOffsetDoesNotFit() {
         final long[] offsets = {0, 2_147_483_646L, 2_147_483_648L, 6_000_000_000L, 6_000_000_000L + Integer.MAX_VALUE};
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             for (final long offset : offsets) {
                 appendReplicated(log, replicated(offset, 1, "at" + offset));
             }
             appendReplicated(log, replicated(9_000_000_000L, 1, "x", "y"));
             assertOffsets(log, offsets);
         }
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertOffsets(log, offsets);
             assertEquals(9_000_000_002L, log.logEndOffset());
         }
@@ -250,13 +250,13 @@ class LogTest {
     void shouldRollWhenOnlyTheLastRelativeOffsetDoesNotFit() {
         final long straddling = Integer.MAX_VALUE;
         final List<String> expected = List.of("0@1=a", straddling + "@1=x", straddling + 1 + "@1=y");
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(0, 1, "a"));
             appendReplicated(log, replicated(straddling, 1, "x", "y"));
             assertTrue(Files.exists(directory.resolve("log-0/00000000000000000001.log")));
             assertEquals(expected, records(log, 0));
         }
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             assertEquals(expected, records(log, 0));
             assertEquals(expected.subList(1, 3), records(log, straddling + 1));
         }
@@ -276,7 +276,7 @@ class LogTest {
     // Batches that a follower must reject.
     @Test
     void shouldRejectReplicatedBatchesThatDoNotContinueTheLog() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
             final UnsafeBuffer below = replicated(11, 2, "c");
             final UnsafeBuffer older = replicated(12, 1, "c");
@@ -296,7 +296,7 @@ class LogTest {
     // A broker that led for a moment and wrote nothing follows a leader whose log still has records of older epochs.
     @Test
     void shouldTakeOlderEpochAfterAnEpochWithoutRecords() {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
             log.startEpoch(5);
             appendReplicated(log, replicated(12, 3, "c"));

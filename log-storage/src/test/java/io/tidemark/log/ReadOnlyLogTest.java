@@ -131,7 +131,7 @@ class ReadOnlyLogTest {
     void shouldOnlyReadAndReportDeletedRecords() throws InterruptedException {
         final FaultyFileSystem disk = new FaultyFileSystem();
         final AtomicLong clock = new AtomicLong();
-        try (Log log = Log.open(root, SMALL);
+        try (Log log = Log.openSingleWriter(root, SMALL);
                 ReadOnlyLog reader = new ReadOnlyLog(disk, root, clock::get);
                 ReadOnlyTail tail = reader.tail(0)) {
             append(log, 60);
@@ -150,7 +150,7 @@ class ReadOnlyLogTest {
     @ParameterizedTest
     @ValueSource(ints = {10, 60})
     void shouldReportCorruptionInAnySegment(int records) throws IOException {
-        try (Log log = Log.open(root, SMALL)) {
+        try (Log log = Log.openSingleWriter(root, SMALL)) {
             append(log, records);
         }
         final Path file = root.resolve("log-0/00000000000000000000.log");

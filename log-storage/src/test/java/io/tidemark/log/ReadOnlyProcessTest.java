@@ -101,7 +101,7 @@ class ReadOnlyProcessTest {
             }
             final long start = reader.logStartOffset();
             final List<LogRecord> beforeRecovery = reader.read(start, Integer.MAX_VALUE);
-            try (Log log = Log.open(data, LogConfig.defaults())) {
+            try (Log log = Log.openSingleWriter(data, LogConfig.defaults())) {
                 assertEquals(log.read(start, Integer.MAX_VALUE).toString(), beforeRecovery.toString());
                 assertEquals(workload == Workload.COMPACT, beforeRecovery.size() < log.logEndOffset() - start);
             }

@@ -85,7 +85,7 @@ final class RealDiskMain {
         final Path ballast = directory.resolve("ballast");
         Files.write(ballast, new byte[2 << 20]);
         final Path data = directory.resolve("data");
-        Log log = Log.open(data, config);
+        Log log = Log.openSingleWriter(data, config);
         StorageException rejected = null;
         while (rejected == null) {
             try {
@@ -112,7 +112,7 @@ final class RealDiskMain {
             } catch (final StorageException closing) {
                 System.out.println("closed with: " + closing);
             }
-            log = Log.open(data, config);
+            log = Log.openSingleWriter(data, config);
             require(log.logEndOffset() == end, "end after opening=" + log.logEndOffset() + ", before=" + end);
             append(log);
         }
@@ -221,12 +221,12 @@ final class RealDiskMain {
 
     /** Recovery detects missing flushed data, and gaps before later records of a killed process. */
     private static void cutBetweenCalls(Path data, LogConfig config, boolean isFlushed) throws IOException {
-        try (Log first = Log.open(data, config)) {
+        try (Log first = Log.openSingleWriter(data, config)) {
             for (int i = 0; isFlushed && i < 2500; i++) {
                 append(first);
             }
         }
-        final Log log = Log.open(data, config);
+        final Log log = Log.openSingleWriter(data, config);
         while (log.logEndOffset() < 2500) {
             append(log);
         }
@@ -251,13 +251,13 @@ final class RealDiskMain {
             }
         });
         log.close();
-        final StorageException rejected = rejectionOf("opening", () -> Log.open(data, config));
+        final StorageException rejected = rejectionOf("opening", () -> Log.openSingleWriter(data, config));
         require(rejected instanceof CorruptLogException, "refused=" + rejected);
     }
 
     /** The header of the batch can still be had, but not its record. */
     private static void cutWithinABatch(Path directory, LogConfig config) throws IOException {
-        final Log log = Log.open(directory, config);
+        final Log log = Log.openSingleWriter(directory, config);
         TestBatches.append(log, 0, "l".repeat(60_000));
         cut(segments(directory).get(0));
         rejectionOf("reader of copies", () -> log.read(0, 1));
@@ -274,7 +274,7 @@ final class RealDiskMain {
         final LogConfig config = LogConfig.builder().build();
         for (int round = 0; round < rounds; round++) {
             closeUnder(3, Log.open(directory.resolve("shared-" + round % 5)));
-            closeUnder(1, Log.open(directory.resolve("owned-" + round % 5), config));
+            closeUnder(1, Log.openSingleWriter(directory.resolve("owned-" + round % 5), config));
         }
     }
 
@@ -554,7 +554,7 @@ final class RealDiskMain {
     // Appends and prints the log end offset until it is killed.
     private static void load(Path directory, long seed) {
         final SplittableRandom random = new SplittableRandom(seed);
-        final Log log = Log.open(directory, loadConfig());
+        final Log log = Log.openSingleWriter(directory, loadConfig());
         final AtomicBoolean isOver = new AtomicBoolean();
         final Thread maintenance = new Thread(() -> {
             while (!isOver.get()) {

@@ -147,13 +147,13 @@ class RealDiskTest {
         final Path data = root.resolve("data");
         for (int round = 0; round < 3; round++) {
             final long least = loadUntilKilled(data, random);
-            try (Log log = Log.open(data, RealDiskMain.loadConfig())) {
+            try (Log log = Log.openSingleWriter(data, RealDiskMain.loadConfig())) {
                 RealDiskMain.verify(log);
                 final long end = log.logEndOffset();
                 assertTrue(end >= least, "round=" + round + ", logEndOffset=" + end + ", appended=" + least);
                 // The second opening follows a clean stop and sees the same.
             }
-            try (Log log = Log.open(data, RealDiskMain.loadConfig())) {
+            try (Log log = Log.openSingleWriter(data, RealDiskMain.loadConfig())) {
                 assertTrue(!log.recoveryReport().scanned());
                 RealDiskMain.verify(log);
             }

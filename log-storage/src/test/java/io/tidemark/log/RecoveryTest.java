@@ -41,7 +41,7 @@ class RecoveryTest {
 
     /** Copies the directory of an open log, which gives its state after SIGKILL. */
     private Path killed(int records) throws IOException {
-        try (Log log = Log.open(directory.resolve("live"), SMALL)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < records; i++) {
                 append(log, i / 50, value(i));
             }
@@ -106,7 +106,7 @@ class RecoveryTest {
     @Test
     void shouldKeepEverythingWhenTheProcessDies() throws IOException {
         final Path copy = killed(300);
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertTrue(log.recoveryReport().scanned());
             assertEquals(expected(0, 300), records(log, 0));
             assertEquals(5, log.latestEpoch());
@@ -124,7 +124,7 @@ class RecoveryTest {
         final int whole = PAGE / (used / 20);
         assertTrue(whole > 0 && whole < 19 && PAGE % (used / 20) > 50, "used=" + used);
         overwrite(last, PAGE, new byte[used - PAGE]);
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertEquals(expected(0, whole), records(log, 0));
             append(log, 9, "s");
             assertEquals(List.of(whole + "@9=s"), records(log, whole));
@@ -138,12 +138,12 @@ class RecoveryTest {
         final Path last = lastSegment(copy);
         final int used = usedBytes(last);
         overwrite(last, used - 100, new byte[100]);
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertEquals(expected(0, 89), records(log, 0));
             append(log, 9, "s");
             assertEquals(List.of("89@9=s"), records(log, 89));
         }
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertFalse(log.recoveryReport().scanned());
             assertEquals(90, log.logEndOffset());
         }
@@ -156,12 +156,12 @@ class RecoveryTest {
         final Path last = lastSegment(copy);
         final int size = usedBytes(last) / 20;
         overwrite(last, 10L * size + 100, new byte[] {1, 2, 3});
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertEquals(expected(0, 10), records(log, 0));
             append(log, 0, value(10));
             final Path again = directory.resolve("again");
             copy(copy, again);
-            try (Log other = Log.open(again, SMALL)) {
+            try (Log other = Log.openSingleWriter(again, SMALL)) {
                 assertEquals(11, other.logEndOffset());
             }
         }
@@ -172,7 +172,7 @@ class RecoveryTest {
     void shouldReportCorruptionBelowTheRecoveryPoint() throws IOException {
         final Path live = directory.resolve("live");
         final Path copy = directory.resolve("killed");
-        try (Log log = Log.open(live, SMALL)) {
+        try (Log log = Log.openSingleWriter(live, SMALL)) {
             for (int i = 0; i < 20; i++) {
                 append(log, 0, value(i));
             }
@@ -184,7 +184,8 @@ class RecoveryTest {
         final Path last = lastSegment(copy);
         final long size = Files.size(last);
         overwrite(last, 1000, new byte[] {1, 2, 3});
-        final CorruptLogException error = assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
+        final CorruptLogException error =
+                assertThrows(CorruptLogException.class, () -> Log.openSingleWriter(copy, SMALL));
         assertTrue(String.valueOf(error.getMessage()).contains(FIRST + ".log"), error.getMessage());
         assertTrue(String.valueOf(error.getMessage()).contains("position="), error.getMessage());
         assertEquals(size, Files.size(last));
@@ -197,7 +198,8 @@ class RecoveryTest {
         final Path copy = killed(300);
         final Path first = copy.resolve("log-0").resolve(FIRST + ".log");
         overwrite(first, 1000, new byte[] {1, 2, 3});
-        final CorruptLogException error = assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
+        final CorruptLogException error =
+                assertThrows(CorruptLogException.class, () -> Log.openSingleWriter(copy, SMALL));
         assertTrue(String.valueOf(error.getMessage()).contains("followed by other records"), error.getMessage());
     }
 
@@ -208,7 +210,7 @@ class RecoveryTest {
         final Path copy = killed(30);
         final Path again = directory.resolve("again");
         Files.writeString(copy.resolve(KAFKAS_POINTS), "0\n1\nlog 0 5000\n");
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertEquals(expected(0, 30), records(log, 0));
             assertTrue(log.flushedOffset() <= 30);
             assertEquals(4970, log.recoveryReport().lostOffsets());
@@ -219,7 +221,7 @@ class RecoveryTest {
         }
         final Path last = lastSegment(again);
         overwrite(last, usedBytes(last) - 100, new byte[100]);
-        try (Log log = Log.open(again, SMALL)) {
+        try (Log log = Log.openSingleWriter(again, SMALL)) {
             assertEquals(expected(0, 39), records(log, 0));
             assertEquals(0, log.recoveryReport().lostOffsets());
         }
@@ -228,7 +230,7 @@ class RecoveryTest {
     /** Returns a killed log with 20 flushed and checkpointed records, one of them corrupt. */
     private Path corruptLog() throws IOException {
         final Path copy = directory.resolve("killed");
-        try (Log log = Log.open(directory.resolve("live"), SMALL)) {
+        try (Log log = Log.openSingleWriter(directory.resolve("live"), SMALL)) {
             for (int i = 0; i < 20; i++) {
                 append(log, 0, value(i));
             }
@@ -252,7 +254,7 @@ class RecoveryTest {
             if (name.equals(POINTS) || wrong.endsWith("x")) {
                 Files.writeString(copy.resolve(name), text.replace("log 0 20", wrong));
             }
-            assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
+            assertThrows(CorruptLogException.class, () -> Log.openSingleWriter(copy, SMALL));
             assertEquals(size, Files.size(lastSegment(copy)));
         }
     }
@@ -267,7 +269,7 @@ class RecoveryTest {
         assertTrue(text.contains("\nrun=0\n"), text);
         SmallFile.replaceSealed(disk, state, text.replace("run=0\n", ""));
         SmallFile.replaceSealed(disk, copy.resolve(POINTS), "0\n1\nlog 0 1\n");
-        assertThrows(CorruptLogException.class, () -> Log.open(copy, SMALL));
+        assertThrows(CorruptLogException.class, () -> Log.openSingleWriter(copy, SMALL));
     }
 
     // D-08: a clean shutdown marker restored from an earlier run is ignored, even without incarnations.
@@ -275,10 +277,10 @@ class RecoveryTest {
     void shouldNotTrustTheMarkerOfAnEarlierRun() throws IOException {
         final Path live = directory.resolve("live");
         final Path marker = live.resolve("tidemark.clean-stop");
-        Log.open(live, SMALL).close();
+        Log.openSingleWriter(live, SMALL).close();
         final String old = Files.readString(marker);
         final Path copy = directory.resolve("killed");
-        try (Log log = Log.open(live, SMALL)) {
+        try (Log log = Log.openSingleWriter(live, SMALL)) {
             append(log, 0, "a");
             copy(live, copy);
         }
@@ -296,7 +298,7 @@ class RecoveryTest {
     @Test
     void shouldServeTheSameWhateverTheDerivedFilesContain() throws IOException {
         final Path live = directory.resolve("live");
-        try (Log log = Log.open(live, SMALL)) {
+        try (Log log = Log.openSingleWriter(live, SMALL)) {
             for (int i = 0; i < 300; i++) {
                 append(log, i / 50, value(i));
             }
@@ -314,7 +316,7 @@ class RecoveryTest {
                 final Path copy = directory.resolve(file.getFileName() + "-" + corruption);
                 copy(live, copy);
                 corruption(copy.resolve("log-0").resolve(file.getFileName()), corruption, derived.get(1));
-                try (Log log = Log.open(copy, SMALL)) {
+                try (Log log = Log.openSingleWriter(copy, SMALL)) {
                     assertEquals(expected(0, 300), records(log, 0), file + " corruption " + corruption);
                     assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " corruption " + corruption);
                     try (LogSlice slice = new LogSlice()) {
@@ -350,7 +352,7 @@ class RecoveryTest {
         Files.writeString(copy.resolve("log-0").resolve(FIRST + ".log.deleted"), "dead");
         Files.writeString(copy.resolve("log-0").resolve("00000000000000000777.index"), "orphan");
         Files.writeString(copy.resolve("log-0").resolve("unknown"), "kept");
-        try (Log log = Log.open(copy, SMALL)) {
+        try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertEquals(expected(0, 30), records(log, 0));
         }
         assertTrue(Files.exists(copy.resolve("log-0").resolve("unknown")));
@@ -379,7 +381,7 @@ class RecoveryTest {
 
     /** Returns the messages of a failed open or close, with causes; otherwise verifies the records. */
     private static String problemOfOpening(Path store) {
-        try (Log log = Log.open(store, SMALL)) {
+        try (Log log = Log.openSingleWriter(store, SMALL)) {
             assertEquals(expected(0, 30), records(log, 0));
             return "";
         } catch (final StorageException e) {

@@ -185,7 +185,7 @@ class ResourceShortageTest {
         public static void main(String[] args) throws Exception {
             loadClasses();
             assertEquals(32, LogStoreConfig.defaults().writersMax());
-            try (Log log = Log.open(Path.of(args[0]), CONFIG)) {
+            try (Log log = Log.openSingleWriter(Path.of(args[0]), CONFIG)) {
                 appendUpTo(log, 4);
                 final List<FileInputStream> leaked = new ArrayList<>();
                 final DiskFullException rejected = assertThrows(DiskFullException.class, () -> {

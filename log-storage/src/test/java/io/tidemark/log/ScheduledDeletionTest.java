@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ScheduledDeletionTest {
     @Test
     void shouldDurablyApplyTheHighestRequestSinceTheLastTruncation(@TempDir Path dir) {
-        try (Log log = Log.open(dir, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(dir, LogConfig.defaults())) {
             IntStream.range(0, 9).forEach(i -> log.append(new byte[1]));
             log.scheduleDeleteBefore(8);
             log.truncateTo(4);

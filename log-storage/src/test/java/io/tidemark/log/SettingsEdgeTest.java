@@ -135,7 +135,7 @@ class SettingsEdgeTest {
     void shouldRejectASegmentSmallerThanABatch() {
         assertRejected(
                 "batchBytesMax", () -> LogConfig.builder().segmentBytes(4096).build());
-        try (Log log = Log.open(directory, small().build())) {
+        try (Log log = Log.openSingleWriter(directory, small().build())) {
             final InvalidBatchException error =
                     assertThrows(InvalidBatchException.class, () -> TestBatches.append(log, 0, "x".repeat(1024)));
             assertTrue(String.valueOf(error.getMessage()).contains("1024"), error.getMessage());

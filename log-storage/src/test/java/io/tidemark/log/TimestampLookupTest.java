@@ -69,7 +69,7 @@ class TimestampLookupTest {
     @Test
     void shouldFindTheFirstRecordThatIsNotOlder() throws IOException {
         final Path live = directory.resolve("live");
-        try (Log log = Log.open(live, SMALL)) {
+        try (Log log = Log.openSingleWriter(live, SMALL)) {
             assertFound(log);
             for (final long timestamp : new long[] {10, 5, 20, 15, 20, 20, 7}) {
                 append(log, timestamp, timestamp - 1);
@@ -86,7 +86,7 @@ class TimestampLookupTest {
             copy(live, directory.resolve("killed"));
         }
         for (final String which : List.of("live", "killed", "live")) {
-            try (Log log = Log.open(directory.resolve(which), SMALL)) {
+            try (Log log = Log.openSingleWriter(directory.resolve(which), SMALL)) {
                 assertEquals(which.equals("killed"), log.recoveryReport().scanned());
                 assertFound(log, 10L, 9L, 5L, 4L, 3L, 12L);
             }
@@ -96,7 +96,7 @@ class TimestampLookupTest {
     // ST-39: the time index of a closed segment has no padding, grows in both columns and ends with the greatest pair.
     @Test
     void shouldLeaveTimeIndexesWithoutPadding() throws IOException {
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             for (int i = 0; i < 60; i++) {
                 append(log, 100 + (i * 37) % 50);
             }
@@ -123,7 +123,7 @@ class TimestampLookupTest {
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldLookIntoBatches(Compression compression) {
-        try (Log log = Log.open(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             final BatchBuilder batch = timed(compression, 300, 50, 40, 70, 60, 90);
             assertEquals(
                     compression,
@@ -200,7 +200,7 @@ class TimestampLookupTest {
         final List<Long> model = new ArrayList<>();
         final List<Integer> batches = new ArrayList<>();
         Path at = root.resolve("0");
-        Log log = Log.open(at, config);
+        Log log = Log.openSingleWriter(at, config);
         for (int step = 0; step < 100; step++) {
             final int action = random.nextInt(100);
             if (action < 75) {
@@ -225,7 +225,7 @@ class TimestampLookupTest {
                     at = next;
                 }
                 log.close();
-                log = Log.open(at, config);
+                log = Log.openSingleWriter(at, config);
             }
             for (int i = 0; i < 6; i++) {
                 final long asked = random.nextLong(400) - 5;

@@ -104,13 +104,13 @@ class UnusualDirectoriesTest {
     // A file that was truncated externally before the first append is not padded with zeros.
     @Test
     void shouldNotAppendBehindBytesThatAreGone() throws IOException {
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             TestBatches.append(log, 0, "a");
             TestBatches.append(log, 0, "b");
         }
         final Path file = directory.resolve("log-0").resolve(FIRST + ".log");
         final byte[] whole = Files.readAllBytes(file);
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             Files.write(file, Arrays.copyOf(whole, whole.length - 1));
             final StorageException rejected =
                     assertThrows(CorruptLogException.class, () -> TestBatches.append(log, 0, "c"));
@@ -123,7 +123,7 @@ class UnusualDirectoriesTest {
     // ST-14: readers race to load indexes and mappings during appends.
     @Test
     void shouldLoadIndexesOnceForRacingReaders() throws Exception {
-        try (Log log = Log.open(directory, SMALL)) {
+        try (Log log = Log.openSingleWriter(directory, SMALL)) {
             for (int i = 0; i < 60; i++) {
                 TestBatches.append(log, 0, "value-" + i + "-" + "w".repeat(300));
             }
@@ -133,7 +133,7 @@ class UnusualDirectoriesTest {
         final ExecutorService threads = Executors.newFixedThreadPool(readers + 1);
         try {
             for (int round = 0; round < ROUNDS; round++) {
-                try (Log log = Log.open(directory, SMALL)) {
+                try (Log log = Log.openSingleWriter(directory, SMALL)) {
                     final CyclicBarrier barrier = new CyclicBarrier(readers + 1);
                     final List<Future<Integer>> found = new ArrayList<>();
                     for (int i = 0; i < readers; i++) {

@@ -151,7 +151,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
 
     @BeforeEach
     void open() {
-        log = Log.open(directory, LogConfig.defaults());
+        log = Log.openSingleWriter(directory, LogConfig.defaults());
         partition = new ServedPartition(ID, log, this);
         partitions.put(ID, partition);
     }

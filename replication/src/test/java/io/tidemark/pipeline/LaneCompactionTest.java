@@ -27,7 +27,7 @@ class LaneCompactionTest extends LaneFixture {
                 .segmentBytes(1024)
                 .batchBytesMax(1024)
                 .build();
-        cluster.nodes.forEach(node -> node.opener = path -> Log.open(path, config));
+        cluster.nodes.forEach(node -> node.opener = path -> Log.openSingleWriter(path, config));
         pid = three();
         cluster.node(3).stop();
         cluster.publishBrokers();
@@ -67,7 +67,7 @@ class LaneCompactionTest extends LaneFixture {
         both.append(1_000L, new byte[] {3}, new byte[1]);
         assertEquals(RECORDS, produce(client, both, RECORDS).first());
         cluster.node(3).opener = path -> {
-            Log log = Log.open(path, cluster.node(1).log(pid).config());
+            Log log = Log.openSingleWriter(path, cluster.node(1).log(pid).config());
             log.startEpoch(1);
             while (log.logEndOffset() <= RECORDS) {
                 log.append(new byte[] {2}, new byte[1]);

@@ -47,7 +47,7 @@ final class LaneNode {
     /** Whether the sync agent is stepped with the lane. */
     boolean syncs = true;
 
-    Function<Path, Log> opener = directory -> Log.open(directory, LogConfig.defaults());
+    Function<Path, Log> opener = directory -> Log.openSingleWriter(directory, LogConfig.defaults());
 
     @Nullable
     Throwable throwOnLease;
@@ -163,8 +163,8 @@ final class LaneNode {
         log(pid).close();
         logs.remove(pid);
         handles.remove(pid);
-        opener =
-                directory -> Log.open(directory.resolveSibling(directory.getFileName() + "-new"), LogConfig.defaults());
+        opener = directory ->
+                Log.openSingleWriter(directory.resolveSibling(directory.getFileName() + "-new"), LogConfig.defaults());
     }
 
     int step() {

@@ -294,7 +294,7 @@ class LaneWakeUpTest {
         LaneAgent lane = lane(new FakeConductor());
         Replica self = new Replica(1, 1);
         PartitionId pid = new PartitionId(new UUID(1, 2), 0);
-        try (Log log = Log.open(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
                 AgentRunner runner = run(lane)) {
             lane.address().join();
             LogHandle handle = new LogHandle(log, new ProducerTable(), -1, new PartitionGauge());

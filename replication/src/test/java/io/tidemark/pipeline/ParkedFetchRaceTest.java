@@ -85,7 +85,7 @@ class ParkedFetchRaceTest {
 
         private Node(int id) {
             self = new Replica(id, 1);
-            log = Log.open(directory.resolve("log-" + id), LogConfig.defaults());
+            log = Log.openSingleWriter(directory.resolve("log-" + id), LogConfig.defaults());
             lane = new LaneAgent(new LaneContext(
                     new LaneConfig(
                             id,

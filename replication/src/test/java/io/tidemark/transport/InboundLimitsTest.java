@@ -179,8 +179,8 @@ class InboundLimitsTest {
     @Test
     void shouldReleaseTheSlicesOfAPeerThatDoesNotRead(@TempDir Path directory) throws IOException {
         NettyConnection stuck = (NettyConnection) admitted(false).connection();
-        try (Log log =
-                Log.open(directory, LogConfig.builder().segmentBytes(4 * MIB).build())) {
+        try (Log log = Log.openSingleWriter(
+                directory, LogConfig.builder().segmentBytes(4 * MIB).build())) {
             BatchBuilder builder = new BatchBuilder(MIB);
             builder.append(1, null, new byte[MIB / 2]);
             int length = builder.build(-1, (short) -1, -1);

@@ -70,7 +70,8 @@ class SliceSendTest {
 
     /** A log of small and large batches, from which {@link #batches} is read. */
     private Log openLog() {
-        final Log log = Log.open(dir, LogConfig.builder().segmentBytes(64 << 20).build());
+        final Log log = Log.openSingleWriter(
+                dir, LogConfig.builder().segmentBytes(64 << 20).build());
         final BatchBuilder builder = new BatchBuilder(1 << 20);
         final SplittableRandom random = new SplittableRandom(7);
         for (int i = 0; i < BATCHES; i++) {

@@ -60,7 +60,7 @@ class CompactedLogCommandTest {
 
     @Test
     void shouldAcceptGapsButReportMissingSegment() throws IOException {
-        try (Log log = Log.open(data, CONFIG)) {
+        try (Log log = Log.openSingleWriter(data, CONFIG)) {
             fill(log);
             log.producers().scheduleSnapshot(160, into -> into.onBatch(7, (short) 0, 158, 158, 160, 921));
             log.compact();

@@ -47,14 +47,14 @@ class KafkaDumpTest {
     // batch, and whole segments with them.
     @Test
     void shouldReadATruncatedAndARetainedLog() throws IOException {
-        try (Log log = Log.open(root.resolve("truncated"), CONFIG)) {
+        try (Log log = Log.openSingleWriter(root.resolve("truncated"), CONFIG)) {
             append(log, 0);
             log.truncateTo(298);
             append(log, 1);
             log.truncateTo(100);
             append(log, 2);
         }
-        try (Log log = Log.open(root.resolve("retained"), CONFIG)) {
+        try (Log log = Log.openSingleWriter(root.resolve("retained"), CONFIG)) {
             append(log, 0);
             log.deleteRecordsBefore(200);
             log.maintain();

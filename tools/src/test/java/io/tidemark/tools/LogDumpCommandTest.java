@@ -95,7 +95,7 @@ class LogDumpCommandTest {
                 .timestampType(TimestampType.APPEND_TIME)
                 .indexIntervalBytes(1)
                 .build();
-        try (Log log = Log.open(store, config)) {
+        try (Log log = Log.openSingleWriter(store, config)) {
             BatchBuilder builder = new BatchBuilder(4096).compression(Compression.ZSTD);
             builder.append(
                     5,
@@ -144,7 +144,7 @@ class LogDumpCommandTest {
                 .batchBytesMax(10_000)
                 .indexIntervalBytes(500)
                 .build();
-        try (Log log = Log.open(root.resolve("store"), config)) {
+        try (Log log = Log.openSingleWriter(root.resolve("store"), config)) {
             BatchBuilder builder = new BatchBuilder(10_000);
             for (int i = 0; i < 500; i++) {
                 builder.compression(Compression.ofId(i % 5)).reset();

@@ -261,7 +261,7 @@ class LogVerifyCommandTest {
         assertEquals(compression.id(), good[22]);
         Path packed = root.resolve("packed");
         List<Long> positions = new ArrayList<>();
-        try (Log log = Log.open(packed, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(packed, LogConfig.defaults())) {
             // Append as a follower, which does not validate records.
             for (byte[] batch : List.of(
                     good,

@@ -31,7 +31,7 @@ class MissingCodecTest {
     void writeCompressedBatches() {
         BatchBuilder builder = new BatchBuilder(4096).compression(Compression.ZSTD);
         builder.append(1, null, "text ".repeat(100).getBytes(UTF_8));
-        try (Log log = Log.open(root, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(root, LogConfig.defaults())) {
             for (int i = 0; i < 3; i++) {
                 log.append(builder);
             }

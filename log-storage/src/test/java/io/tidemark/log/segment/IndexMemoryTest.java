@@ -97,7 +97,7 @@ class IndexMemoryTest {
         final SegmentDirectory segments =
                 new SegmentDirectory(new SystemFileSystem(), directory.resolve("log-0"), cache, 1 << 20, 1);
         long second = 0;
-        try (Log log = Log.open(directory, config)) {
+        try (Log log = Log.openSingleWriter(directory, config)) {
             while (second == 0 || Files.notExists(segments.path(second, SegmentFileName.LOG))) {
                 second = log.append(new byte[1]);
             }
