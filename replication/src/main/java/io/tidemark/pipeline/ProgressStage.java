@@ -16,6 +16,7 @@ import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The second stage. Owns the leader and follower state machines and their high watermarks. Handles fetches, completes
@@ -38,6 +39,9 @@ final class ProgressStage {
     private final ArrayList<LanePartition> changed = new ArrayList<>();
     private final long tickNs;
     private List<Replica> running = List.of();
+    /** The last known incarnation of each broker, including those that are leaving or gone. */
+    private final Map<Integer, Replica> lastSeen = new TreeMap<>();
+
     private long nextTickNs = Long.MIN_VALUE;
     private long nowNs;
 
@@ -258,11 +262,13 @@ final class ProgressStage {
         if (role == PartitionRole.LEADER) {
             PartitionLeader leader = new PartitionLeader(
                     partition.id, state.leader(), context.config().lag(), new Decisions(partition));
-            leader.onBrokers(running, nowNs);
+            leader.onBrokers(List.copyOf(lastSeen.values()), nowNs);
             partition.leader = leader;
             partition.leadingIndex = leading.size();
             leading.add(partition);
             leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark, nowNs);
+            // A state can be older than the departure of an ISR member. The leader must see that departure too.
+            leader.onBrokers(running, nowNs);
             partition.highWatermark = leader.highWatermark();
             partition.served.lead(leader, state.leaderEpoch());
         } else {
@@ -344,8 +350,10 @@ final class ProgressStage {
         fetcher.onBrokers(live, nowNs);
         ArrayList<Replica> replicas = new ArrayList<>(live.size());
         for (BrokerRegistration registration : live) {
+            Replica replica = new Replica(registration.broker(), registration.incarnation());
+            lastSeen.put(replica.broker(), replica);
             if (registration.isRunning()) {
-                replicas.add(new Replica(registration.broker(), registration.incarnation()));
+                replicas.add(replica);
             }
         }
         running = List.copyOf(replicas);
