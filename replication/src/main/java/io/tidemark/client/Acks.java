@@ -3,8 +3,9 @@ package io.tidemark.client;
 /** The acknowledgement that a producer requires before a send is complete. */
 public enum Acks {
     /**
-     * Completes once the record is written to the network. The broker does not reply, so offsets are unknown and loss
-     * is not detected.
+     * Completes once the record is written to the network, without an offset. The first batch for a new leader waits
+     * for its reply. The producer still retries, and {@link Producer#flush} waits until the leader has the records. A
+     * record that fails after its send has completed is logged and counted in {@code producer.errors}.
      */
     NONE(0),
     /**

@@ -118,7 +118,7 @@ public interface Client extends AutoCloseable {
     void close();
 
     /**
-     * Flushes and closes the producers, and waits until the brokers have read what was sent with {@link Acks#NONE}.
+     * Flushes and closes the producers.
      * Then closes the consumers, the connections and the client thread. A callback that still blocks is interrupted,
      * and delays the return by 4 seconds at most. Members of a group get up to 5 more seconds to leave it.
      * Idempotent. Must not be called from a callback. The default method,

@@ -59,6 +59,31 @@ class FlowControlTest {
     }
 
     @Test
+    void shouldStoreEveryRecordWithAcksNoneAcrossAHandover() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.startAll(2);
+            try (Client client = Client.connect(cluster.addresses());
+                    Producer producer = client.producer(
+                            ProducerConfig.builder().acks(Acks.NONE).build())) {
+                client.admin().createTopic(TOPIC, 1, 2, 1);
+                int leader = cluster.state(TOPIC, 0).leader().broker();
+                producer.send(TOPIC, 0, null, new byte[1]).join();
+                Cluster.await("replication", () -> appended(cluster.broker(3 - leader)) == 1);
+                try (Client other = Client.connect(cluster.addresses())) {
+                    other.admin().reassign(List.of(new PartitionMove(TOPIC, 0, List.of(3 - leader))));
+                }
+                Cluster.await(
+                        "the move", () -> cluster.broker(leader).leaderships().isEmpty());
+                for (int i = 0; i < RECORDS; i++) {
+                    var unused = producer.send(TOPIC, 0, null, new byte[1]);
+                }
+                producer.flush();
+                assertEquals(1 + RECORDS, appended(cluster.broker(3 - leader)));
+            }
+        }
+    }
+
+    @Test
     void shouldKeepTheThrottleAcrossARestartUntilItIsCleared() {
         try (Cluster cluster = new Cluster(root)) {
             try (Client client = cluster.start(1).client()) {

@@ -63,8 +63,6 @@ final class BrokerConnection implements ConnectionHandler {
     private long retryAtNs;
     private int peerVersion;
     private int batchBytesMax;
-    private boolean hasUnconfirmedWrites;
-    private long confirmationId;
     private boolean paused;
     private boolean dirty;
     private boolean silent;
@@ -154,8 +152,8 @@ final class BrokerConnection implements ConnectionHandler {
         return nextCorrelationId++;
     }
 
-    /** Copies and sends a request. The handler is null if no reply is expected. */
-    void request(long correlationId, MessageWriter header, long deadlineNs, @Nullable ReplyHandler handler) {
+    /** Copies and sends a request. */
+    void request(long correlationId, MessageWriter header, long deadlineNs, ReplyHandler handler) {
         open().send(header.buffer(), 0, header.length());
         sent(correlationId, deadlineNs, handler);
     }
@@ -167,7 +165,7 @@ final class BrokerConnection implements ConnectionHandler {
             DirectBuffer payload,
             int payloadLength,
             long deadlineNs,
-            @Nullable ReplyHandler handler) {
+            ReplyHandler handler) {
         open().send(header.buffer(), 0, header.length(), payload, 0, payloadLength);
         sent(correlationId, deadlineNs, handler);
     }
@@ -180,32 +178,11 @@ final class BrokerConnection implements ConnectionHandler {
         return current;
     }
 
-    private void sent(long correlationId, long deadlineNs, @Nullable ReplyHandler handler) {
+    private void sent(long correlationId, long deadlineNs, ReplyHandler handler) {
         dirty = true;
-        hasUnconfirmedWrites |= handler == null;
-        if (handler != null) {
-            waiting.put(
-                    correlationId,
-                    new Waiting(handler, Deadlines.after(nowNs, handler.expectedWaitNs() + OVERDUE_NS), deadlineNs));
-        }
-    }
-
-    /**
-     * Returns whether the broker has read all requests that get no reply, or the connection is gone. A broker reads in
-     * order, so the reply to a later request proves it. An empty send buffer would not: closing a socket with unread
-     * input resets the connection, which discards what the kernel still holds.
-     */
-    boolean confirmWrites() {
-        if (hasUnconfirmedWrites) {
-            hasUnconfirmedWrites = false;
-            confirmationId = nextCorrelationId();
-            final long neverNs = Deadlines.after(nowNs, Deadlines.FOREVER_NS);
-            // Any name will do. No name would ask for all topics.
-            final MetadataCall call = new MetadataCall(List.of("-"), 0, neverNs);
-            call.encode(writer, confirmationId);
-            request(confirmationId, writer, neverNs, call);
-        }
-        return !waiting.containsKey(confirmationId);
+        waiting.put(
+                correlationId,
+                new Waiting(handler, Deadlines.after(nowNs, handler.expectedWaitNs() + OVERDUE_NS), deadlineNs));
     }
 
     void flush() {
@@ -280,7 +257,6 @@ final class BrokerConnection implements ConnectionHandler {
         state = State.IDLE;
         silent = false;
         dirty = false;
-        hasUnconfirmedWrites = false;
         lastFailure = reason;
         paused = true;
         retryAtNs = Deadlines.after(nowNs, pauseNs);

@@ -137,15 +137,6 @@ final class BrokerConnections {
         return batchLimit;
     }
 
-    /** See {@link BrokerConnection#confirmWrites}. */
-    boolean confirmWrites() {
-        boolean confirmed = true;
-        for (BrokerConnection connection : connections.values()) {
-            confirmed &= connection.confirmWrites();
-        }
-        return confirmed;
-    }
-
     void flush() {
         connections.values().forEach(BrokerConnection::flush);
     }

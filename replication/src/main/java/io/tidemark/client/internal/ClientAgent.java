@@ -172,7 +172,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             work += sender.tick(nowNs);
             idleNs = Math.min(idleNs, sender.idleNs(nowNs));
         }
-        closeProducers(current.connections);
+        closeProducers();
         for (int i = 0; i < consumers.size(); i++) {
             work += consumers.get(i).tick(nowNs);
             idleNs = Math.min(idleNs, consumers.get(i).idleNs());
@@ -206,14 +206,14 @@ final class ClientAgent implements Agent, IdleStrategy {
         }
     }
 
-    private void closeProducers(BrokerConnections connections) {
+    private void closeProducers() {
         // A producer may still be registering through a command.
         final boolean closeAll = draining && commands.isEmpty();
         if (closeAll) {
             producers.forEach(producer -> producer.beginClose(Deadlines.FOREVER_NS));
         }
         producers.removeIf(ClientProducer::finishClose);
-        if (closeAll && producers.isEmpty() && connections.confirmWrites()) {
+        if (closeAll && producers.isEmpty()) {
             drained.complete(true);
         }
     }

@@ -12,6 +12,7 @@ final class LeaderRoute {
     private @Nullable BrokerConnection connection;
     private @Nullable UUID topicId;
     private int leaderEpoch = -1;
+    private boolean isConfirmed;
 
     private LeaderRoute(boolean forReads) {
         this.forReads = forReads;
@@ -35,8 +36,9 @@ final class LeaderRoute {
             connection = null;
             final TopicDescription known = view.topic(topic);
             if (known != null && partition < known.partitions().size()) {
-                topicId = known.topicId();
                 final PartitionDescription state = known.partitions().get(partition);
+                isConfirmed &= known.topicId().equals(topicId) && state.leaderEpoch() == leaderEpoch;
+                topicId = known.topicId();
                 leaderEpoch = state.leaderEpoch();
                 final HostPort address = view.address(state.leader());
                 final int lane = view.lane(state.leader(), known.topicId(), partition);
@@ -55,5 +57,14 @@ final class LeaderRoute {
     /** Returns the leader epoch from the last lookup; -1 until the topic is known. */
     int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    /** Whether this leader stored the last batch that got a reply. A new leader rejects batches until it is ready. */
+    boolean isConfirmed() {
+        return isConfirmed;
+    }
+
+    void isConfirmed(boolean confirmed) {
+        isConfirmed = confirmed;
     }
 }

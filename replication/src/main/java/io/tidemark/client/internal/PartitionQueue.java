@@ -282,6 +282,26 @@ final class PartitionQueue {
     }
 
     /** Client thread only. */
+    boolean hasBatchInFlight() {
+        for (ProducerBatch batch : window) {
+            if (batch.state() == ProducerBatch.State.IN_FLIGHT) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Invokes, in order, the callbacks of batches on their way to a confirmed leader. Client thread only. */
+    void reportInFlight(ClientAgent agent) {
+        for (ProducerBatch batch : window) {
+            if (!route.isConfirmed() || batch.state() != ProducerBatch.State.IN_FLIGHT) {
+                return;
+            }
+            batch.report(topic, partition, agent);
+        }
+    }
+
+    /** Client thread only. */
     LeaderRoute route() {
         return route;
     }

@@ -53,6 +53,7 @@ final class ProducerBatch {
     private boolean sent;
     private boolean maybeStored;
     private boolean built;
+    private boolean isReported;
     private int baseSequence;
     private long retryAtNs;
     private ErrorCode lastCode = ErrorCode.NONE;
@@ -101,6 +102,7 @@ final class ProducerBatch {
         sent = false;
         maybeStored = false;
         built = false;
+        isReported = false;
         baseSequence = -1;
         retryAtNs = nowNs;
         lastCode = ErrorCode.NONE;
@@ -242,10 +244,25 @@ final class ProducerBatch {
         }
     }
 
-    /** Invokes the callbacks. No lock may be held. */
+    /** Returns the failure if the callbacks were invoked before it was known, and otherwise null. */
+    @Nullable
+    TidemarkException unreportedFailure() {
+        return isReported ? failure : null;
+    }
+
+    /** Ends the batch's use, after invoking the callbacks. */
     void complete(String topic, int partition, ClientAgent agent) {
         // A late reply must not match the batch after it is reused.
         attempt++;
+        report(topic, partition, agent);
+    }
+
+    /** Invokes the callbacks, unless that was done before. No lock may be held. */
+    void report(String topic, int partition, ClientAgent agent) {
+        if (isReported) {
+            return;
+        }
+        isReported = true;
         OffsetCallback callback = null;
         for (int i = 0; i < callbackCount; i++) {
             if (callbacks[i] != null) {

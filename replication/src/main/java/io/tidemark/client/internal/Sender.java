@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most {@link PartitionQueue#WINDOW_MAX} batches per partition are in flight. They complete in send order and are
  * retried in that order with their original sequences. The broker rejects a batch that overtakes a lost one, and it is
- * retried after it.
+ * retried after it. Without idempotence it cannot, so only one batch is in flight until the leader has stored one.
+ *
+ * <p>{@link Acks#NONE} is sent as {@link Acks#LEADER}, because a healthy broker also rejects batches: before it has
+ * opened a new log, and after it has handed over its leadership. Only the callbacks do not wait for the reply.
  */
 final class Sender {
     private static final long RETRY_PAUSE_NS = 20_000_000L;
@@ -54,6 +57,7 @@ final class Sender {
     private final AtomicInteger flushers = new AtomicInteger();
     private final List<PartitionQueue> active = new ArrayList<>();
     private final List<ProducerBatch> settled = new ArrayList<>();
+    private final LateFailures lateFailures = new LateFailures();
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Runnable onCompleted;
@@ -115,6 +119,7 @@ final class Sender {
             listed.metadataMark(metadata.mark());
             listed = listed.nextListed();
         }
+        lateFailures.tick(now);
         if (active.isEmpty()) {
             return 0;
         }
@@ -135,6 +140,9 @@ final class Sender {
                 work += expire(queue) + failWithoutAccess(queue);
             }
             work += send(queue) + complete(queue);
+            if (config.acks() == Acks.NONE) {
+                queue.reportInFlight(agent);
+            }
             if (queue.unlist()) {
                 active.set(i, active.get(active.size() - 1));
                 active.remove(active.size() - 1);
@@ -158,7 +166,7 @@ final class Sender {
             metadata.refresh();
             return 0;
         }
-        if (config.acks() == Acks.NONE || !connection.isWritable()) {
+        if (!connection.isWritable()) {
             // There may be no request in flight whose late reply would reveal a silent leader.
             metadata.poll();
         }
@@ -166,14 +174,14 @@ final class Sender {
         final ArrayDeque<ProducerBatch> window = queue.window();
         for (ProducerBatch batch : window) {
             if (batch.state() == ProducerBatch.State.TO_SEND && maySendAgain(batch)) {
-                if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !connection.isWritable()) {
+                if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !maySend(queue, connection)) {
                     return sent;
                 }
                 send(queue, batch, connection);
                 sent++;
             }
         }
-        while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && connection.isWritable()) {
+        while (window.size() < PartitionQueue.WINDOW_MAX && identity.isReady() && maySend(queue, connection)) {
             final ProducerBatch batch = queue.take(nowNs - lingerNow());
             if (batch == null) {
                 noteLinger(queue);
@@ -189,7 +197,12 @@ final class Sender {
         return sent;
     }
 
-    /** Fails a batch that the leader would reject, before it takes sequences. With acks NONE no reply would tell. */
+    private boolean maySend(PartitionQueue queue, BrokerConnection connection) {
+        return connection.isWritable()
+                && (identity.isIdempotent() || queue.route().isConfirmed() || !queue.hasBatchInFlight());
+    }
+
+    /** Fails a batch that the leader would reject, before it takes sequences or is reported as sent. */
     private static boolean checkSize(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
         if (batch.length() > connection.batchBytesMax()) {
             // Building compresses it.
@@ -255,23 +268,19 @@ final class Sender {
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(queue.partition())
                 .leaderEpoch(-1)
-                .acks(config.acks().code())
+                .acks((config.acks() == Acks.NONE ? Acks.LEADER : config.acks()).code())
                 .timeoutMs((int) Math.max(1, Math.min(Integer.MAX_VALUE, leftNs / 1_000_000L)));
         if (batch.wasSent()) {
             agent.metrics().onSendRetried();
         }
         final long attempt = batch.markSent();
-        final ReplyHandler handler = config.acks() == Acks.NONE ? null : new Attempt(queue, batch, attempt);
         connection.request(
                 correlationId,
                 writer,
                 batch.buffer(),
                 batch.length(),
                 Deadlines.after(nowNs, requestTimeoutNs),
-                handler);
-        if (handler == null) {
-            batch.succeed(RecordPosition.NO_OFFSET);
-        }
+                new Attempt(queue, batch, attempt));
     }
 
     private int expire(PartitionQueue queue) {
@@ -388,6 +397,7 @@ final class Sender {
         final int count = settled.size();
         for (int i = 0; i < count; i++) {
             settled.get(i).countIn(agent.metrics(), nowNs);
+            lateFailures.check(settled.get(i), nowNs);
             settled.get(i).complete(queue.topic(), queue.partition(), agent);
             pool.recycle(settled.get(i));
         }
@@ -427,6 +437,7 @@ final class Sender {
             complete(queue);
         }
         active.clear();
+        lateFailures.log();
         pool.close();
         agent.metrics().pools().remove(pool);
     }
@@ -438,8 +449,9 @@ final class Sender {
         final long baseOffset = reply.baseOffset();
         // The message can be read only once, because reading advances the decoder.
         final String text = reply.message();
+        queue.route().isConfirmed(code == ErrorCode.NONE);
         switch (ReplyKind.of(code)) {
-            case STORED -> batch.succeed(baseOffset);
+            case STORED -> batch.succeed(config.acks() == Acks.NONE ? RecordPosition.NO_OFFSET : baseOffset);
             case RETRY_NOT_STORED, RETRY_MAYBE_STORED -> {
                 retry(batch, code, text, ReplyKind.of(code) == ReplyKind.RETRY_MAYBE_STORED);
                 checkRetries(queue, batch);
@@ -542,6 +554,7 @@ final class Sender {
         @Override
         public void onLost(String reason) {
             if (batch.isAwaiting(attempt)) {
+                queue.route().isConfirmed(false);
                 batch.retry(ErrorCode.REQUEST_TIMED_OUT, reason, true, nowNs);
                 checkRetries(queue, batch);
                 metadata.refresh();

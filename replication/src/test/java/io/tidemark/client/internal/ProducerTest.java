@@ -37,6 +37,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProducerTest {
@@ -419,6 +421,48 @@ class ProducerTest {
                 assertEquals(acks == Acks.NONE, position.offset() == RecordPosition.NO_OFFSET, "acks=" + acks);
             }
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Acks.class)
+    void shouldKeepTheOrderWhileANewLeaderRejectsBatches(Acks acks) {
+        cluster.on(() ->
+                cluster.script = (broker, partition, batch) -> cluster.produceRequests < 3 ? Act.REJECT : Act.SERVE);
+        final Producer producer =
+                client.producer(small().acks(acks).idempotent(false).build());
+        final List<Integer> completed = Collections.synchronizedList(new ArrayList<>());
+        send(producer, 0, 2_000, completed);
+        producer.flush();
+        assertEquals(numbers(0, 2_000), cluster.values(topic.get(0)));
+        assertEquals(IntStream.range(0, 2_000).boxed().toList(), completed);
+    }
+
+    @Test
+    void shouldRetryAfterAcksNoneHasCompletedASend() {
+        final Producer producer = client.producer(small().acks(Acks.NONE).build());
+        producer.send("t", 0, null, bytes(0)).join();
+        cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.REJECT);
+        producer.send("t", 0, null, bytes(1)).join();
+        final int requests = cluster.on(() -> cluster.produceRequests);
+        Await.until(() -> "a retry", () -> cluster.on(() -> cluster.produceRequests) > requests + 1);
+        cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.SERVE);
+        producer.flush();
+        assertEquals(numbers(0, 2), cluster.values(topic.get(0)));
+    }
+
+    @Test
+    void shouldReportRejectionsWithAcksNone() {
+        final Producer producer = client.producer(small().acks(Acks.NONE).build());
+        producer.send("t", 0, null, bytes(0)).join();
+        cluster.on(() -> cluster.rejection = ErrorCode.INVALID_REQUEST);
+        cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.REJECT);
+        producer.send("t", 0, null, bytes(1)).join();
+        producer.flush();
+        assertTrue(client.metrics().stream()
+                .anyMatch(metric -> metric.name().equals("producer.errors") && metric.value() == 1));
+        assertEquals(
+                ErrorCode.INVALID_REQUEST,
+                failure(producer.send("t", 0, null, bytes(2))).reason());
     }
 
     @Test
