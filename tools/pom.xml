@@ -121,6 +121,19 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+        <!-- ReleasedApiTest checks the API of these two. -->
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-junit</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-micrometer</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-tools</artifactId>

@@ -8,12 +8,14 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.tools.CommandRun;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Role;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
@@ -32,6 +34,10 @@ final class PublicNames {
         Set<String> names = new TreeSet<>();
         addCommand(names, "");
         CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
+        BrokerConfig.keys().forEach(key -> names.add("broker-key " + key));
+        clientKeys().forEach(key -> names.add("client-key " + key));
+        Stream.of(MetricName.values())
+                .forEach(metric -> names.add("metric " + metric.key() + " " + metric.type() + " " + metric.labels()));
         TopicConfig.NAMES.forEach(key -> names.add("topic-key " + key));
         Stream.of(ErrorCode.values()).forEach(error -> names.add("error " + error.name() + "=" + error.code()));
         Stream.of(Role.values()).forEach(role -> names.add("role " + role.name() + "=" + role.code()));
@@ -56,6 +62,16 @@ final class PublicNames {
             client.admin().brokerCounters(1).keySet().forEach(name -> names.add("admin-counter " + name));
         }
         return names;
+    }
+
+    private static Set<?> clientKeys() {
+        try {
+            Field known = Class.forName("io.tidemark.client.ClientKeys").getDeclaredField("KNOWN");
+            known.setAccessible(true);
+            return (Set<?>) known.get(null);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("cannot list the client keys", e);
+        }
     }
 
     private static void addCommand(Set<String> names, String path) {

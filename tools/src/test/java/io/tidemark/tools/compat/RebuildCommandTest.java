@@ -31,7 +31,7 @@ class RebuildCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"clean", "killed"})
     void shouldServeReleasedDataAfterTheStoreIsLost(String sample) throws Exception {
-        ReleasedFiles.extract(sample, root);
+        ReleasedFiles.FIRST.extract(sample, root);
         Directories.delete(root.resolve("coordination"));
         Map<Path, Integer> before = checksums();
         expect(0, "retention is unlimited", rebuild("--dry-run", "broker-1", "broker-2", "broker-3"));
@@ -47,7 +47,7 @@ class RebuildCommandTest {
 
     @Test
     void shouldKeepChangesMadeAfterTheBackup() throws Exception {
-        ReleasedFiles.extract("clean", root);
+        ReleasedFiles.FIRST.extract("clean", root);
         Path journal = root.resolve("coordination/coordination.journal");
         byte[] backup = Files.readAllBytes(journal);
         List<String> records;
@@ -76,7 +76,7 @@ class RebuildCommandTest {
 
     @Test
     void shouldRequireConsentForAMissingDirectoryAndACorruptLog() throws Exception {
-        ReleasedFiles.extract("clean", root);
+        ReleasedFiles.FIRST.extract("clean", root);
         Directories.delete(root.resolve("broker-3"));
         Files.delete(root.resolve("broker-1/orders-0/00000000000000000000.log"));
 
@@ -92,8 +92,8 @@ class RebuildCommandTest {
 
     @Test
     void shouldRejectAnotherClusterAndAMovedStore() throws Exception {
-        ReleasedFiles.extract("clean", root);
-        ReleasedFiles.extract("killed", Files.createDirectory(root.resolve("other")));
+        ReleasedFiles.FIRST.extract("clean", root);
+        ReleasedFiles.FIRST.extract("killed", Files.createDirectory(root.resolve("other")));
 
         expect(1, "exactly one cluster", rebuild("broker-1", "other/broker-2"));
         expect(1, "belongs to another cluster", rebuild("--accept-data-loss", "other/broker-2"));

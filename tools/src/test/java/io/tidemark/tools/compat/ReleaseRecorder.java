@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
 
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
-    private static final Pattern API = Pattern.compile(
-            "io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.\\w+)?)\\.[^.]+|wire\\.ErrorCode)");
+    private static final Pattern API =
+            Pattern.compile("io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.\\w+)?"
+                    + "|security|metrics|migration|junit|micrometer)\\.[^.]+|wire\\.ErrorCode)");
 
     private ReleaseRecorder() {}
 
@@ -33,6 +34,9 @@ final class ReleaseRecorder {
         for (String sample : List.of("clean", "killed", "zookeeper")) {
             record(scratch.resolve(sample), sample, output.resolve(sample + ".zip"));
         }
+        Path standalone = Files.createDirectory(scratch.resolve("standalone"));
+        SampleStandalone.write(standalone);
+        zip(standalone, output.resolve("standalone.zip"));
         Directories.delete(scratch);
     }
 
@@ -89,6 +93,8 @@ final class ReleaseRecorder {
             Client client = cluster.start();
             SampleCluster.createTopics(client);
             count += SampleCluster.produce(client);
+            SampleTable.write(client);
+            SampleGroups.write(client);
         }
         try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
             Client client = cluster.start();
@@ -96,6 +102,9 @@ final class ReleaseRecorder {
             count += SampleCluster.produce(client);
             Files.write(directory.resolve("topics.txt"), SampleCluster.topics(client));
             Files.write(directory.resolve("records.txt"), SampleCluster.records(client, count));
+            SampleGroups.leaveAMemberRunning(client);
+            Files.write(directory.resolve("groups.txt"), SampleGroups.describe(client));
+            Files.write(directory.resolve("table.txt"), SampleTable.read(client));
             Files.write(directory.resolve("live-entries.txt"), cluster.entries());
             Files.write(
                     directory.resolve("exchange.txt"),

@@ -15,16 +15,18 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs, scripts and configuration files written for the release keep working. */
+/** Programs, scripts and configuration files written for a release keep working. */
 class ReleasedApiTest {
     private static final String ADVICE = "released API changed; add and deprecate instead, see CONTRIBUTING.md";
 
-    @Test
-    void shouldKeepEveryTypeAndMember() throws IOException {
-        Map<String, ApiSignatures> released = ApiSignatures.parse(ReleasedFiles.lines("api.txt"));
+    @ParameterizedTest
+    @EnumSource
+    void shouldKeepEveryTypeAndMember(ReleasedFiles release) throws IOException {
+        Map<String, ApiSignatures> released = ApiSignatures.parse(release.lines("api.txt"));
         assertTrue(released.containsKey(Broker.class.getName()));
         List<String> breaks = new ArrayList<>();
         released.forEach((name, api) -> {
@@ -38,21 +40,25 @@ class ReleasedApiTest {
         assertEquals("", String.join("\n", breaks), ADVICE);
     }
 
-    @Test
-    void shouldKeepEveryName(@TempDir Path directory) throws IOException {
-        Set<String> missing = new TreeSet<>(ReleasedFiles.lines("names.txt"));
+    @ParameterizedTest
+    @EnumSource
+    void shouldKeepEveryName(ReleasedFiles release, @TempDir Path directory) throws IOException {
+        Set<String> missing = new TreeSet<>(release.lines("names.txt"));
         assertTrue(missing.removeAll(PublicNames.collect(directory)));
         assertEquals(Set.of(), missing, ADVICE);
     }
 
-    @Test
-    void shouldApplyEveryBrokerKey() throws IOException {
+    @ParameterizedTest
+    @EnumSource
+    void shouldApplyEveryBrokerKey(ReleasedFiles release) throws IOException {
         Properties all = new Properties();
-        all.load(new StringReader(String.join("\n", ReleasedFiles.lines("broker.properties"))));
+        all.load(new StringReader(String.join("\n", release.lines("broker.properties"))));
         BrokerConfig config = BrokerConfig.from(all);
         assertEquals(config, BrokerConfig.from(all));
         for (String key : all.stringPropertyNames()) {
-            if (!Set.of("broker.id", "data.directory", "coordination").contains(key)) {
+            // These are required, or other keys need them.
+            if (!Set.of("broker.id", "data.directory", "coordination", "kafka.port")
+                    .contains(key)) {
                 Properties others = (Properties) all.clone();
                 others.remove(key);
                 assertNotEquals(config, BrokerConfig.from(others), "the key has no effect: key=" + key);

@@ -17,18 +17,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Data directories, coordination data and wire frames written by the release are read completely. */
+/** Data directories, coordination data and wire frames written by a release are read completely. */
 @Timeout(180)
 class ReleasedDataTest {
     @TempDir
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"clean", "killed", "zookeeper"})
-    void shouldServeEveryRecordAndAcceptMore(String sample) throws Exception {
-        ReleasedFiles.extract(sample, directory);
+    @CsvSource({"FIRST,clean", "FIRST,killed", "FIRST,zookeeper", "SECOND,clean", "SECOND,killed", "SECOND,zookeeper"})
+    void shouldServeEveryRecordAndAcceptMore(ReleasedFiles release, String sample) throws Exception {
+        release.extract(sample, directory);
         List<String> records = expected("records.txt");
         try (SampleCluster cluster = new SampleCluster(directory, sample.equals("zookeeper"))) {
             assertEquals(expected("entries.txt"), cluster.entries());
@@ -37,6 +38,10 @@ class ReleasedDataTest {
             assertEquals(records, SampleCluster.records(client, records.size()));
             assertEquals(expected("topics.txt"), SampleCluster.topics(client));
             assertServesReleasedRequests(cluster.address());
+            if (release != ReleasedFiles.FIRST) {
+                assertEquals(expected("groups.txt"), SampleGroups.describe(client));
+                assertEquals(expected("table.txt"), SampleTable.read(client));
+            }
 
             int total = records.size() + SampleCluster.produce(client);
             List<String> all = SampleCluster.records(client, total);
@@ -63,9 +68,24 @@ class ReleasedDataTest {
     }
 
     @Test
-    void shouldDecodeEveryMessage() throws Exception {
-        List<String> lines = ReleasedFiles.lines("frames.txt");
-        assertEquals(22, lines.size());
+    void shouldOpenStandaloneLogsWithDefaults() throws IOException {
+        ReleasedFiles.SECOND.extract("standalone", directory);
+        for (int open = 0; open < 2; open++) {
+            assertEquals(expected("logs.txt"), SampleStandalone.describeLogs(directory));
+        }
+    }
+
+    @Test
+    void shouldAcceptEveryUserOfACredentialsFile() throws IOException {
+        ReleasedFiles.SECOND.extract("standalone", directory);
+        assertEquals(List.of("billing", "zo\u00eb"), SampleStandalone.logIn(directory));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FIRST,22", "SECOND,29"})
+    void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
+        List<String> lines = release.lines("frames.txt");
+        assertEquals(messages, lines.size());
         for (String line : lines) {
             List<String> columns = List.of(line.split("\t", -1));
             assertContainsInOrder(
@@ -73,12 +93,13 @@ class ReleasedDataTest {
         }
     }
 
-    @Test
-    void shouldKeepEveryFieldOfCoordinationValues() throws IOException {
-        ReleasedFiles.extract("killed", directory);
+    @ParameterizedTest
+    @EnumSource
+    void shouldKeepEveryFieldOfCoordinationValues(ReleasedFiles release) throws IOException {
+        release.extract("killed", directory);
         assertRoundTrip("/brokers/ids/.*", (key, value) -> MetadataJson.encode(MetadataJson.decodeBroker(key, value)));
         assertRoundTrip(
-                ".*/(orders|ledger|single)/topic",
+                ".*/(orders|ledger|single|table|__groups)/topic",
                 (key, value) -> MetadataJson.encode(MetadataJson.decodeTopic(key, value)));
         assertRoundTrip(".*/state", (key, value) -> MetadataJson.encode(MetadataJson.decodePartition(key, value)));
         assertRoundTrip(

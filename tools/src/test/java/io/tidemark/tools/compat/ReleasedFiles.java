@@ -7,18 +7,27 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Reads the files that {@link ReleaseRecorder} wrote with the released jars. */
-final class ReleasedFiles {
-    private static final Path DIRECTORY = Path.of("src/test/resources/released");
+/** The files that {@link ReleaseRecorder} wrote with the jars of each release. */
+enum ReleasedFiles {
+    FIRST("6fe824b"),
+    SECOND("81ed3083");
 
-    private ReleasedFiles() {}
+    private final String commit;
 
-    static List<String> lines(String name) throws IOException {
-        return Files.readAllLines(DIRECTORY.resolve(name));
+    ReleasedFiles(String commit) {
+        this.commit = commit;
     }
 
-    static void extract(String name, Path target) throws IOException {
-        extract(DIRECTORY.resolve(name + ".zip"), target);
+    List<String> lines(String name) throws IOException {
+        return Files.readAllLines(path(name));
+    }
+
+    void extract(String name, Path target) throws IOException {
+        extract(path(name + ".zip"), target);
+    }
+
+    private Path path(String name) {
+        return Path.of("src/test/resources/released", commit, name);
     }
 
     static void extract(Path archive, Path target) throws IOException {

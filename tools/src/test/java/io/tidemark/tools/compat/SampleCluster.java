@@ -162,11 +162,14 @@ final class SampleCluster implements AutoCloseable {
         return lines;
     }
 
-    /** Consumes all topics until the given number of records has arrived; returns a sorted line for each. */
+    /** Consumes the uncompacted topics until this many records have arrived; returns a sorted line for each. */
     static List<String> records(Client client, int count) {
         List<String> lines = new ArrayList<>();
         List<Consumer> consumers = new ArrayList<>();
         for (String topic : client.admin().listTopics()) {
+            if (topic.equals(SampleTable.TOPIC) || topic.startsWith("__")) {
+                continue;
+            }
             Consumer consumer = client.consumer();
             consumer.assign(topic);
             consumers.add(consumer);
@@ -188,7 +191,7 @@ final class SampleCluster implements AutoCloseable {
                 + text(record.key()) + " " + text(record.value()) + " " + headers;
     }
 
-    private static String text(byte @Nullable [] bytes) {
+    static String text(byte @Nullable [] bytes) {
         return bytes == null ? "null" : new String(bytes, UTF_8);
     }
 
