@@ -57,11 +57,13 @@ public final class MetadataMigration {
             return snapshot;
         }
 
-        // The target comes first: if it is not writable, the source stays usable.
+        // The target comes first: if it is not writable or cannot hold the keys, the source stays usable.
         String operation = unfinishedMove.orElseGet(() -> UUID.randomUUID().toString());
         StoreFence fence =
                 StoreFence.install(to, target, new StoreMarker(false, clusterId, operation, from.toString()));
         options.report("reserved " + to);
+        SnapshotWriter writer = new SnapshotWriter(to, fence, options);
+        writer.copy(snapshot);
         StoreFence.install(from, source, new StoreMarker(true, clusterId, operation, to.toString()));
         options.report("brokers can no longer use " + from);
 
@@ -69,7 +71,7 @@ public final class MetadataMigration {
         StoreContents latest = from.read();
         latest.requireStoppedBrokers();
         MetadataSnapshot moved = latest.snapshot();
-        new SnapshotWriter(to, fence, moved, options).write();
+        writer.write(moved);
         return moved;
     }
 

@@ -1,5 +1,8 @@
 package io.tidemark.migration;
 
+import io.tidemark.coordination.AccessDeniedException;
+import io.tidemark.coordination.ConnectionLostException;
+import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Limits;
@@ -9,8 +12,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Makes a store equal to a snapshot. Only differences are written, so a rerun continues an interrupted run. */
+/**
+ * Makes a store equal to a snapshot. Only differences are written, so a rerun continues an interrupted run.
+ *
+ * <p>Whether a transaction fits cannot be known in advance. The servers may have lower limits than the defaults, and
+ * the number of etcd conditions depends on the neighbouring keys. A rejected transaction is therefore halved.
+ */
 final class SnapshotWriter {
     /** The operation id of a marker that is not paired with a source store. */
     static final String IMPORT = "import";
@@ -24,13 +33,12 @@ final class SnapshotWriter {
 
     private final MetadataStore store;
     private final StoreFence fence;
-    private final MetadataSnapshot snapshot;
     private final MigrationOptions options;
+    private int batchKeys = BATCH_KEYS_MAX;
 
-    SnapshotWriter(MetadataStore store, StoreFence fence, MetadataSnapshot snapshot, MigrationOptions options) {
+    SnapshotWriter(MetadataStore store, StoreFence fence, MigrationOptions options) {
         this.store = store;
         this.fence = fence;
-        this.snapshot = snapshot;
         this.options = options;
     }
 
@@ -45,28 +53,36 @@ final class SnapshotWriter {
         if (!options.dryRun()) {
             StoreFence fence =
                     StoreFence.install(store, found, new StoreMarker(false, snapshot.clusterId(), IMPORT, origin));
-            new SnapshotWriter(store, fence, snapshot, options).write();
+            new SnapshotWriter(store, fence, options).write(snapshot);
         }
     }
 
     /** Writes the snapshot, reads it back and removes the fence. */
-    void write() {
-        StoreContents found = store.read();
-        found.requireStoppedBrokers();
-        List<Key> obsolete = new ArrayList<>();
-        List<Key> changed = new ArrayList<>();
-        differences(found).forEach(key -> (snapshot.entries().containsKey(key) ? changed : obsolete).add(key));
-        apply("deleted", obsolete, found);
-        apply("wrote", changed, found);
+    void write(MetadataSnapshot snapshot) {
+        copy(snapshot);
         options.report("verifying " + store);
-        differences(store.read()).findFirst().ifPresent(key -> {
+        differences(snapshot, store.read()).findFirst().ifPresent(key -> {
             throw new MigrationException("the store differs from what was written: store=" + store + ", key=" + key
                     + "; stop other writers and run the command again");
         });
         fence.remove(snapshot);
     }
 
-    private Stream<Key> differences(StoreContents found) {
+    /** Writes the snapshot and keeps the fence. */
+    void copy(MetadataSnapshot snapshot) {
+        boolean isComplete = false;
+        while (!isComplete) {
+            StoreContents found = store.read();
+            found.requireStoppedBrokers();
+            List<Key> obsolete = new ArrayList<>();
+            List<Key> changed = new ArrayList<>();
+            differences(snapshot, found)
+                    .forEach(key -> (snapshot.entries().containsKey(key) ? changed : obsolete).add(key));
+            isComplete = apply("deleted", obsolete, snapshot, found) && apply("wrote", changed, snapshot, found);
+        }
+    }
+
+    private static Stream<Key> differences(MetadataSnapshot snapshot, StoreContents found) {
         return Stream.concat(snapshot.entries().keySet().stream(), found.entries().keySet().stream())
                 .distinct()
                 .filter(key -> !StoreFence.KEYS.contains(key))
@@ -75,13 +91,14 @@ final class SnapshotWriter {
                         found.find(key).map(Entry::value).orElse(null)));
     }
 
-    private void apply(String verb, List<Key> keys, StoreContents found) {
+    /** Returns false if the batch size was reduced. The failed batch may have been applied, so read the store again. */
+    private boolean apply(String verb, List<Key> keys, MetadataSnapshot snapshot, StoreContents found) {
         int next = 0;
         while (next < keys.size()) {
             int first = next;
             int bytes = 0;
             Txn.Builder txn = fence.guardedTxn();
-            while (next < keys.size() && next - first < BATCH_KEYS_MAX && bytes < BATCH_BYTES) {
+            while (next < keys.size() && next - first < batchKeys && bytes < BATCH_BYTES) {
                 Key key = keys.get(next++);
                 byte[] value = snapshot.entries().get(key);
                 bytes += key.sizeBytes();
@@ -92,10 +109,41 @@ final class SnapshotWriter {
                     bytes += value.length;
                 }
             }
-            store.commit(txn.build());
+            if (!commit(txn.build(), next - first)) {
+                return false;
+            }
             if (next == keys.size() || next / KEYS_PER_REPORT > first / KEYS_PER_REPORT) {
                 options.report(verb + " " + next + " of " + keys.size() + " keys");
             }
         }
+        return true;
+    }
+
+    private boolean commit(Txn txn, int keys) {
+        try {
+            store.commit(txn);
+            return true;
+        } catch (MigrationException failed) {
+            if (!mayBeTooLarge(failed.getCause())) {
+                throw failed;
+            }
+            if (keys == 1) {
+                throw new MigrationException(
+                        failed.getMessage() + "; if it fails again, check the store's free space and its size limit"
+                                + " (jute.maxbuffer or max-request-bytes): key="
+                                + txn.ops().get(1).key()
+                                + ", valueBytes=" + txn.ops().get(1).valueSizeBytes(),
+                        failed);
+            }
+            batchKeys = keys / 2;
+            options.report("a transaction of " + keys + " keys failed; continuing with " + batchKeys + " at a time");
+            return false;
+        }
+    }
+
+    /** ZooKeeper closes the connection without a reply, and the etcd client may run out of attempts. */
+    private static boolean mayBeTooLarge(@Nullable Throwable cause) {
+        return cause instanceof CoordinationException
+                && !(cause instanceof ConnectionLostException || cause instanceof AccessDeniedException);
     }
 }

@@ -168,6 +168,9 @@ class MetadataMigrationTest {
             MetadataStore target = to.crashingAt(write, fault);
             assertFails("crash", () -> move(source, target));
             assertEquals(write == TARGET_WRITES && fault == Fault.LOST_REPLY, to.isUsable());
+            if (write > 0 && write < TARGET_WRITES) {
+                assertEquals(DATA, from.export(), "the source is fenced only once the keys are copied");
+            }
             assertRerunFinishes(from, to);
         }
     }
@@ -248,7 +251,7 @@ class MetadataMigrationTest {
     void shouldOfferNothingButARerunOrAnExportOfTheSourceDuringAMove() {
         Side from = new Side().holding(DATA);
         Side to = new Side();
-        assertFails("crash", () -> move(from.store, to.crashingAt(3, Fault.LOST_REQUEST)));
+        assertFails("crash", () -> move(from.store, to.crashingAt(TARGET_WRITES, Fault.LOST_REQUEST)));
         assertBrokerRejected("incomplete", to.client);
         assertFails("incomplete", () -> MetadataMigration.exportSnapshot(to.store, true));
         assertFails("incomplete", () -> to.holding(DATA));

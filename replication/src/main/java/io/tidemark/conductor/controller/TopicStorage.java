@@ -11,6 +11,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Leadership;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
@@ -267,7 +268,14 @@ final class TopicStorage {
                 calls.then(
                         coordination.commit(leadership.guard(txn).build()),
                         result -> replied(found, written, guard, result),
-                        this::again);
+                        failure -> {
+                            if (failure instanceof TooLargeException && !term.isOver()) {
+                                // The servers have lower limits than the client, so a retry would fail too.
+                                abandon(found, Optional.of(String.valueOf(failure.getMessage())));
+                            } else {
+                                again(failure);
+                            }
+                        });
             } catch (CoordinationException tooLarge) {
                 abandon(found, Optional.of(String.valueOf(tooLarge.getMessage())));
             }

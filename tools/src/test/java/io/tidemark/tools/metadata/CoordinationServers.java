@@ -9,8 +9,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
@@ -21,19 +21,22 @@ final class CoordinationServers implements AutoCloseable {
     private final Path directory;
     private ServerCnxnFactory zooKeeper;
 
-    CoordinationServers(Path directory) throws IOException, InterruptedException {
+    CoordinationServers(Path directory, String... etcdFlags) throws IOException, InterruptedException {
         this.directory = directory;
         String client = "http://127.0.0.1:" + etcdPort;
         String peer = "http://127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
         etcd = new ServiceProcess(
-                List.of(
-                        "etcd",
-                        "--data-dir=" + directory.resolve("etcd"),
-                        "--listen-client-urls=" + client,
-                        "--advertise-client-urls=" + client,
-                        "--listen-peer-urls=" + peer,
-                        "--initial-advertise-peer-urls=" + peer,
-                        "--initial-cluster=default=" + peer),
+                Stream.concat(
+                                Stream.of(
+                                        "etcd",
+                                        "--data-dir=" + directory.resolve("etcd"),
+                                        "--listen-client-urls=" + client,
+                                        "--advertise-client-urls=" + client,
+                                        "--listen-peer-urls=" + peer,
+                                        "--initial-advertise-peer-urls=" + peer,
+                                        "--initial-cluster=default=" + peer),
+                                Stream.of(etcdFlags))
+                        .toList(),
                 directory.resolve("etcd.log"));
         etcd.start();
         zooKeeper = startZooKeeper();
