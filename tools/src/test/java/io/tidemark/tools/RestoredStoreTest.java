@@ -25,12 +25,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real coordination servers are restarted from an earlier copy of their data directory. */
@@ -45,6 +48,7 @@ class RestoredStoreTest {
     private final List<Broker> brokers = new ArrayList<>();
     private final String etcdAddress = "127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
     private final String etcdPeer = "http://127.0.0.1:" + Ports.findFree(RandomGenerator.getDefault());
+    private final int zkPort = Ports.findFree(RandomGenerator.getDefault());
     private String uri = "";
 
     @AfterEach
@@ -92,22 +96,42 @@ class RestoredStoreTest {
         assertEquals(List.of("before", "after", "rebuilt"), read(repaired, 3));
     }
 
-    @Test
-    void shouldStopARunningBroker() throws IOException {
-        serve("etcd", "live");
+    @ParameterizedTest
+    @CsvSource({
+        "etcd, backup, back in time",
+        "zk, backup, back in time",
+        "zk, empty, back in time|has lost its metadata"
+    })
+    void shouldStopARunningBroker(String backEnd, String directory, String cause) throws IOException {
+        serve(backEnd, "live");
         Broker broker = start(1);
         backUp();
+        advanceRevision();
         createTopic(broker, "t", 1);
         awaitSecondCheckpoint(1);
 
-        serve("etcd", "backup");
+        serve(backEnd, directory);
 
         Machine.await(
                 "the failure",
                 WAIT,
                 () -> broker.state().cause().isPresent(),
                 () -> broker.state().toString());
-        assertNamesTheRepair(broker.state().reason());
+        String reason = broker.state().reason();
+        assertTrue(reason.matches(".*(" + cause + ").*tidemark metadata rebuild.*"), reason);
+        Machine.await(
+                "the end of the session", WAIT, () -> broker.counters().get("coordination.connected") == 0, () -> "");
+    }
+
+    /** Leaves the backup so far behind that the restored server does not catch up with what the broker has seen. */
+    private void advanceRevision() {
+        try (var store = Coordinations.open(uri, CoordinationConfig.defaults())) {
+            IntStream.range(0, 2000)
+                    .mapToObj(i ->
+                            store.get(Key.of("/any"), ReadMode.LINEARIZABLE).toCompletableFuture())
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
     }
 
     @Test
@@ -235,7 +259,7 @@ class RestoredStoreTest {
                     "zookeeper",
                     Tidemark.class,
                     List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.preAllocSize=64"),
-                    List.of("zookeeper", "--data", data),
+                    List.of("zookeeper", "--data", data, "--set", "clientPort=" + zkPort),
                     log)));
             uri = "zk://" + servers.get(0).awaitLine(ZooKeeperCommand.READY, WAIT) + "/tidemark";
         } else {

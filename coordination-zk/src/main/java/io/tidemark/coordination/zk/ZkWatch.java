@@ -94,7 +94,7 @@ final class ZkWatch {
                     public void onRead(NodeReader.Result result) {
                         if (startedGeneration == generation && !closed) {
                             snapshotGiven = true;
-                            revision = Math.max(revision, result.fromRevision());
+                            revision = result.fromRevision();
                             feed.snapshot(new Listing(result.fromRevision(), result.entries()));
                             nextRound();
                         }

@@ -45,11 +45,16 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
 
     /** Starts the server again after {@link #stop}, on the same port and with the same data. */
     public void start() {
+        restartFrom(directory);
+    }
+
+    /** Starts the server after {@link #stop} on the same port, with the data of the given directory. */
+    void restartFrom(Path data) {
         if (server != null) {
             throw new IllegalStateException("server is running: servers=" + servers());
         }
         try {
-            ZooKeeperServer next = new ZooKeeperServer(directory.toFile(), directory.toFile(), TICK_MS);
+            ZooKeeperServer next = new ZooKeeperServer(data.toFile(), data.toFile(), TICK_MS);
             next.setMinSessionTimeout(SESSION_MS_MIN);
             next.setMaxSessionTimeout(SESSION_MS_MAX);
             ServerCnxnFactory listener = new NIOServerCnxnFactory();
@@ -59,7 +64,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             acceptor = listener;
         } catch (IOException failed) {
             throw new UncheckedIOException(
-                    "ZooKeeper server does not start: directory=" + directory + ", port=" + port, failed);
+                    "ZooKeeper server does not start: directory=" + data + ", port=" + port, failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while a ZooKeeper server started", interrupted);

@@ -4,9 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.ConnectionFaultCases;
 import io.tidemark.coordination.ConnectionLostException;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
@@ -16,7 +22,12 @@ import io.tidemark.coordination.Version;
 import io.tidemark.coordination.WatchView;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Connection faults, restarts and session expiry against a real ZooKeeper. */
 class ZkFaultsTest extends ConnectionFaultCases {
@@ -84,6 +95,41 @@ class ZkFaultsTest extends ConnectionFaultCases {
         committed(direct.commit(create(Key.of("/after"))));
         Await.until(() -> "watch is back: " + mirror, () -> mirror.has(KEY) && mirror.has(Key.of("/after")));
         assertTrue(session.isValid(Duration.ZERO));
+    }
+
+    @Test
+    void shouldReportAndFollowAServerThatLostItsData(@TempDir Path empty) {
+        Logger logger = (Logger) LoggerFactory.getLogger(SharedConnection.class);
+        ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+        warnings.list = new CopyOnWriteArrayList<>();
+        warnings.start();
+        logger.addAppender(warnings);
+        WatchView mirror = new WatchView();
+        try (Coordination client = Coordinations.open(
+                server.uri("/test"),
+                CoordinationConfig.builder()
+                        .connectTimeout(Duration.ofSeconds(4))
+                        .build())) {
+            committed(client.commit(create(KEY)));
+            // Each of these raises the zxid.
+            IntStream.range(0, 100).forEach(i -> Await.value(client.get(KEY, ReadMode.LINEARIZABLE)));
+            Await.done(client.watch(Key.ROOT, mirror).ready());
+            direct.close();
+            server.expireAllSessions();
+            Await.until(() -> "a new connection", () -> mirror.snapshots() > 1);
+            assertEquals(List.of(), warnings.list);
+
+            server.stop();
+            server.restartFrom(empty);
+            Await.until(() -> "the empty tree: " + mirror, () -> !mirror.has(KEY));
+            long revision = committed(client.commit(create(KEY))).revision();
+            Await.until(() -> "the new key: " + mirror, () -> mirror.revisionOf(KEY) == revision);
+            assertEquals(1, warnings.list.size());
+            assertTrue(warnings.list.get(0).getFormattedMessage().contains("gone back in time"));
+        } finally {
+            logger.detachAppender(warnings);
+            server.stop();
+        }
     }
 
     // ZooKeeper's persistent watches miss all changes made during a disconnect.

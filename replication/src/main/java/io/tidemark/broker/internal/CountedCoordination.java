@@ -31,6 +31,8 @@ final class CountedCoordination implements Coordination {
     private final LongAdder writes = new LongAdder();
     private final LongAdder watches = new LongAdder();
     private volatile @Nullable Session session;
+    /** The last session during which a read succeeded. A restored ZooKeeper can accept sessions but no reads. */
+    private volatile @Nullable Session confirmed;
 
     /** Wraps a client; {@link #close} closes it. */
     CountedCoordination(Coordination client) {
@@ -44,7 +46,7 @@ final class CountedCoordination implements Coordination {
 
     void addTo(Map<String, Long> counters) {
         Session latest = session;
-        boolean isConnected = latest != null && latest.state() == Session.State.CONNECTED;
+        boolean isConnected = latest != null && latest == confirmed && latest.state() == Session.State.CONNECTED;
         counters.put("coordination.connected", isConnected ? 1L : 0L);
         counters.put("coordination.reads", reads.sum());
         counters.put("coordination.writes", writes.sum());
@@ -53,15 +55,28 @@ final class CountedCoordination implements Coordination {
 
     @Override
     public CompletionStage<Session> openSession(Duration ttl) {
-        CompletionStage<Session> opening = client.openSession(ttl);
-        var unused = opening.thenAccept(opened -> session = opened);
-        return opening;
+        // The caller's first read must follow the assignment.
+        return client.openSession(ttl).thenApply(opened -> {
+            session = opened;
+            return opened;
+        });
     }
 
     @Override
     public CompletionStage<Optional<Entry>> get(Key key, ReadMode mode) {
         reads.increment();
-        return client.get(key, mode);
+        Session latest = session;
+        CompletionStage<Optional<Entry>> read = client.get(key, mode);
+        if (latest != confirmed) {
+            var unused = read.thenRun(() -> confirm(latest));
+        }
+        return read;
+    }
+
+    private void confirm(@Nullable Session during) {
+        if (during == session) {
+            confirmed = during;
+        }
     }
 
     @Override
