@@ -34,6 +34,13 @@ final class AppendConditions {
         return baseOffset == ABSENT ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE;
     }
 
+    /** Returns whether the code of a produce reply only says that the request's condition did not hold. */
+    static boolean isUnmet(ErrorCode code) {
+        return code == ErrorCode.OFFSET_MISMATCH
+                || code == ErrorCode.OFFSET_OUT_OF_RANGE
+                || code == ErrorCode.FENCED_LEADER_EPOCH;
+    }
+
     /** Replaces the codes that can also follow an append, so that the client knows that nothing was stored. */
     static void markNotStored(ReplicationEvent event) {
         if (event.isConditional && (event.code == ErrorCode.NOT_LEADER || event.code == ErrorCode.COORDINATION_LOST)) {

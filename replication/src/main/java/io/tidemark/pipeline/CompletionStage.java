@@ -320,7 +320,7 @@ final class CompletionStage {
 
     private void encodeProduce(
             long correlationId, ErrorCode code, long baseOffset, long nextOffset, @Nullable String message) {
-        if (code != ErrorCode.NONE) {
+        if (code != ErrorCode.NONE && !AppendConditions.isUnmet(code)) {
             counters.metrics().onProduceError();
         }
         writer.produceReply()

@@ -89,7 +89,13 @@ class ClientMetricsTest {
             List<ProducerRecord> two = Collections.nCopies(2, new ProducerRecord("t", new byte[1]));
             Producer patient = client.producer();
             patient.appendIf("t", 0, AppendCondition.atOffset(0), two).join();
+            long beforeRaces = broker.value("produce.errors");
             assertThrows(CompletionException.class, patient.appendIf("t", 0, AppendCondition.atOffset(0), two)::join);
+            assertThrows(CompletionException.class, patient.appendIf("t", 0, AppendCondition.atOffset(9), two)::join);
+            assertEquals(0, metrics.value("producer.errors"));
+            assertEquals(beforeRaces, broker.value("produce.errors"));
+            var oversized = Collections.nCopies(2, new ProducerRecord("t", new byte[600_000]));
+            assertThrows(CompletionException.class, patient.appendIf("t", 0, 2, oversized)::join);
             assertEquals(2, metrics.value("producer.records.sent"));
             assertEquals(2, metrics.value("producer.errors"));
             assertEquals(1, broker.value("commit.latency.seconds"));

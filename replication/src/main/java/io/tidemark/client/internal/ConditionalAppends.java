@@ -1,10 +1,12 @@
 package io.tidemark.client.internal;
 
 import io.tidemark.client.BackPressureException;
+import io.tidemark.client.OffsetMismatchException;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.BatchBuilder;
+import io.tidemark.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -129,11 +131,21 @@ final class ConditionalAppends {
             metrics.onSent(records, length, context.clock().nanoTime() - append.createdNs);
             append.result.complete(Objects.requireNonNull(position));
         } else {
-            metrics.onSendFailed(records);
-            append.result.completeExceptionally(append.call.withOutcome(failure));
+            final Throwable outcome = append.call.withOutcome(failure);
+            if (!isUnmetCondition(outcome)) {
+                metrics.onSendFailed(records);
+            }
+            append.result.completeExceptionally(outcome);
         }
         incomplete.remove(append);
         append.done.countDown();
+    }
+
+    /** Losing to another writer or a later leader is a normal result of a conditional append. */
+    private static boolean isUnmetCondition(Throwable failure) {
+        return failure instanceof TidemarkException known
+                && !known.outcomeUnknown()
+                && (known instanceof OffsetMismatchException || known.reason() == ErrorCode.FENCED_LEADER_EPOCH);
     }
 
     /** Waits for all appends made so far, whatever their outcome. Any thread but the client's. */
