@@ -278,8 +278,10 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Performs a controlled shutdown. While still serving, the broker transfers its leaderships and leaves the ISRs,
-     * for up to half of {@link BrokerConfig#closeTimeout}. It then fails pending requests, resigns as controller,
+     * Performs a controlled shutdown. The listeners first lose their leaderships, and have up to half of {@link
+     * BrokerConfig#closeTimeout} in which they can still use the broker. The embedded clients are closed next; sends
+     * that they cannot complete fail. While still serving, the broker transfers its leaderships and leaves the ISRs,
+     * again for up to half of the timeout. It then fails pending requests, resigns as controller,
      * deregisters, flushes its logs and writes the clean shutdown marker.
      *
      * <p>Idempotent. Each step is bounded by {@link BrokerConfig#closeTimeout}, even if the coordination service is
@@ -308,6 +310,9 @@ public final class Broker implements AutoCloseable {
         lifecycle.requireCloser();
         lifecycle.http().ifPresent(BrokerHttp::brokerStopping);
         sampler.close();
+        if (isClean) {
+            lifecycle.releaseLeaderships();
+        }
         clients.close(isClean);
         synchronized (closeLock) {
             if (!isClosed) {

@@ -23,6 +23,7 @@ import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.TransportException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -240,6 +241,11 @@ final class BrokerLifecycle {
         return hosted == null ? future.get(timeoutNs, TimeUnit.NANOSECONDS) : hosted.await(future, timeoutNs);
     }
 
+    /** Lets the listeners handle the loss of their leaderships while the broker and its clients still work. */
+    void releaseLeaderships() {
+        step("wait for its listeners", config.closeTimeout().dividedBy(2), monitor::releaseLeaderships);
+    }
+
     /**
      * Stops all components. A failed step is reported and the remaining steps still run. Ignores interrupts.
      *
@@ -431,10 +437,14 @@ final class BrokerLifecycle {
     }
 
     private void step(String what, Step step) {
+        step(what, config.closeTimeout(), step);
+    }
+
+    private void step(String what, Duration timeout, Step step) {
         boolean isInterrupted = Thread.interrupted();
         try {
             Future<?> result = step.run().toCompletableFuture();
-            Uninterruptibly.await(config.closeTimeout(), (left, unit) -> awaitStep(what, result, unit.toNanos(left)));
+            Uninterruptibly.await(timeout, (left, unit) -> awaitStep(what, result, unit.toNanos(left)));
         } catch (RuntimeException | Error failed) {
             monitor.failed("could not " + what + ": " + failed, failed);
         } finally {

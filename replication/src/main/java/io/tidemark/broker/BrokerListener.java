@@ -31,7 +31,8 @@ public interface BrokerListener {
 
     /**
      * Called when a leadership ends: the leader epoch changed, the log failed, the topic was deleted, or the broker was
-     * fenced, failed or closed.
+     * fenced, failed or closed. During {@link Broker#close} it is called before the embedded clients are closed and the
+     * leadership moves, unless this listener is the one that closes the broker.
      *
      * @param leadership the value that was passed to {@link #onLeadershipGained}
      */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +77,22 @@ final class BrokerMonitor implements ConductorObserver {
 
     private synchronized void catchUp(ListenerThread listener) {
         listener.skipTo(state, leaderships());
+    }
+
+    /**
+     * Reports all leaderships as lost. The result completes when the listeners have handled that, except for those that
+     * call this method: they cannot continue until the broker is closed.
+     */
+    synchronized CompletableFuture<Void> releaseLeaderships() {
+        if (state.status() == Status.CLOSED) {
+            return CompletableFuture.completedFuture(null);
+        }
+        stopping();
+        listeners.stream()
+                .filter(listener -> listener.thread().equals(Thread.currentThread()))
+                .forEach(ListenerThread::skipWait);
+        return CompletableFuture.allOf(
+                listeners.stream().map(ListenerThread::caughtUp).toArray(CompletableFuture<?>[]::new));
     }
 
     /** Waits until the listeners have received CLOSED, unless the caller is one of them. */

@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +28,9 @@ final class ListenerThread {
     // Guarded by this.
     private final Queue<Runnable> deliveries = new ArrayDeque<>();
     private boolean hasOverflowed;
+    private boolean isWaiting;
+    /** Null until the shutdown asks for it. */
+    private @Nullable CompletableFuture<Void> caughtUp;
 
     // What the listener has received. Used by its thread only.
     private final Set<PartitionLeadership> seenLeaderships = new LinkedHashSet<>();
@@ -53,7 +57,24 @@ final class ListenerThread {
 
     synchronized void cancel() {
         isDone = true;
+        skipWait();
         notifyAll();
+    }
+
+    /** For the shutdown: completes when the listener has first handled all its events. */
+    synchronized CompletableFuture<Void> caughtUp() {
+        if (caughtUp == null) {
+            caughtUp = new CompletableFuture<>();
+        }
+        if (isDone || (isWaiting && deliveries.isEmpty())) {
+            caughtUp.complete(null);
+        }
+        return caughtUp;
+    }
+
+    /** Keeps the shutdown from waiting for this listener. */
+    void skipWait() {
+        caughtUp().complete(null);
     }
 
     void changed(BrokerState state) {
@@ -101,7 +122,15 @@ final class ListenerThread {
 
     private synchronized Runnable take() throws InterruptedException {
         while (deliveries.isEmpty() && !isDone) {
-            wait();
+            if (caughtUp != null) {
+                caughtUp.complete(null);
+            }
+            isWaiting = true;
+            try {
+                wait();
+            } finally {
+                isWaiting = false;
+            }
         }
         if (isDone) {
             return () -> {};
@@ -123,7 +152,7 @@ final class ListenerThread {
             call(listener::onStateChanged, state);
         }
         if (state.status() == BrokerState.Status.CLOSED) {
-            isDone = true;
+            cancel();
         }
     }
 
