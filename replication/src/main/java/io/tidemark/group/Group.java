@@ -43,7 +43,7 @@ final class Group {
 
     final String id;
     final GroupOffsets offsets = new GroupOffsets();
-    /** The wall-clock time at which the group last had a member or a commit. */
+    /** When the group last had a member or a commit, or was loaded. */
     long activeAtMs;
     /** The size that the coordinator's total includes. */
     long accountedBytes;

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A change takes effect here as soon as it is appended. The caller must hold each reply until everything appended
  * before it is committed. A leader never truncates its log, so nothing has to be undone: the state is discarded when
- * the epoch ends. {@code nowMs} is monotonic; {@code wallMs} is used only for the retention of offsets.
+ * the epoch ends.
+ *
+ * <p>All times are monotonic. Stored timestamps are ignored, because a clock that jumped or belongs to another broker
+ * would make fresh offsets look old. The retention period therefore starts again with each coordinator.
  */
 public final class GroupCoordinator {
     /** Limits how often all groups are scanned for expired sessions. */
@@ -45,7 +48,7 @@ public final class GroupCoordinator {
     }
 
     /** Applies a stored record before {@link #start}. Returns false if it is malformed or of an unknown type. */
-    public boolean replay(GroupLog.Entry entry, long wallMs) {
+    public boolean replay(GroupLog.Entry entry) {
         Group group;
         try {
             group = GroupRecords.apply(entry, this::group);
@@ -55,7 +58,6 @@ public final class GroupCoordinator {
         if (group == null) {
             return false;
         }
-        group.activeAtMs = Math.max(group.activeAtMs, wallMs);
         if (!group.exists()) {
             groups.remove(group.id);
         }
@@ -66,13 +68,14 @@ public final class GroupCoordinator {
     public void start(long nowMs) {
         for (Group group : List.copyOf(groups.values())) {
             group.renewSessions(nowMs);
+            group.activeAtMs = nowMs;
             onChanged(group);
         }
         scheduleCleanup(nowMs);
     }
 
     /** Handles any request except Find. A join or sync may get its reply during a later call. */
-    public void handle(GroupRequest request, Consumer<GroupReply> reply, long nowMs, long wallMs) {
+    public void handle(GroupRequest request, Consumer<GroupReply> reply, long nowMs) {
         GroupReply early = request instanceof GroupRequest.ListGroups ? list() : GroupLimits.check(request);
         if (early != null) {
             reply.accept(early);
@@ -91,7 +94,7 @@ public final class GroupCoordinator {
             reply.accept(execute(group, request, nowMs));
         }
         if (hadMembers || request instanceof GroupRequest.Commit) {
-            group.activeAtMs = wallMs;
+            group.activeAtMs = nowMs;
         }
         if (!(hadMembers && request instanceof GroupRequest.Heartbeat)) {
             onChanged(group);
@@ -168,16 +171,16 @@ public final class GroupCoordinator {
     }
 
     /** Expires sessions, rebalances and unused groups, and drops the offsets of deleted topics. */
-    public void onTime(long nowMs, long wallMs, Predicate<UUID> topicExists) {
+    public void onTime(long nowMs, Predicate<UUID> topicExists) {
         boolean isCleanupDue = nowMs >= cleanupAtMs;
         scanAtMs = Long.MAX_VALUE;
         for (Group group : List.copyOf(groups.values())) {
             if (group.hasMembers()) {
-                group.activeAtMs = wallMs;
+                group.activeAtMs = nowMs;
             }
             group.expire(nowMs);
             if (isCleanupDue && group.exists()) {
-                cleanUp(group, wallMs, topicExists);
+                cleanUp(group, nowMs, topicExists);
             }
             onChanged(group);
         }
@@ -188,8 +191,8 @@ public final class GroupCoordinator {
     }
 
     /** The next cleanup repeats a write that fails. */
-    private void cleanUp(Group group, long wallMs, Predicate<UUID> topicExists) {
-        if (!group.hasMembers() && (group.offsets.isEmpty() || wallMs - group.activeAtMs >= settings.retentionMs())) {
+    private void cleanUp(Group group, long nowMs, Predicate<UUID> topicExists) {
+        if (!group.hasMembers() && (group.offsets.isEmpty() || nowMs - group.activeAtMs >= settings.retentionMs())) {
             delete(group);
         } else {
             write(group, tombstones(group, group.offsets.ofDeletedTopics(topicExists)));

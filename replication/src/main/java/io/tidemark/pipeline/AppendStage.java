@@ -19,6 +19,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupsTopic;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -265,6 +266,11 @@ final class AppendStage {
     }
 
     private long store(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
+        if (event.source == null && GroupsTopic.hasId(partition.id.topicId())) {
+            // A coordinator sets the offset and epoch itself, and the limits for producers do not apply to it.
+            partition.log.appendReplicated(buffer, event.index, event.length, leaderEpoch(partition));
+            return batch.baseOffset();
+        }
         try {
             return partition.log.append(buffer, event.index, event.length, leaderEpoch(partition));
         } catch (InvalidBatchException e) {

@@ -49,7 +49,7 @@ final class GroupPartition {
         this.context = context;
         this.partition = partition;
         this.leader = leader;
-        log = new GroupPartitionLog(lane, partition, faults, context.wallClock());
+        log = new GroupPartitionLog(lane, partition, faults, context);
         coordinator = new GroupCoordinator(partition.leaderEpoch(), context.groups(), log);
         loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");
         loadAtNs = lane.nowNs();
@@ -78,11 +78,7 @@ final class GroupPartition {
             } else if (!isLeased(exchange.request)) {
                 send(exchange, leaseLost());
             } else {
-                coordinator.handle(
-                        exchange.request,
-                        reply -> hold(exchange, reply),
-                        nowMs(),
-                        context.wallClock().time());
+                coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
             }
         }
     }
@@ -138,9 +134,7 @@ final class GroupPartition {
             ClusterImage image = context.image().get();
             boolean isCurrent = image.controllerBroker() != ClusterImage.NO_CONTROLLER && hasValidLease();
             coordinator.onTime(
-                    nowMs(),
-                    context.wallClock().time(),
-                    topicId -> !isCurrent || image.topic(topicId).isPresent());
+                    nowMs(), topicId -> !isCurrent || image.topic(topicId).isPresent());
         }
         while (!held.isEmpty() && nowNs >= held.element().deadlineNs) {
             send(

@@ -11,8 +11,10 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
+import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,21 +27,28 @@ final class GroupPartitionLog implements GroupLog {
     private static final int LOAD_SLICE_BYTES = 128 * 1024;
 
     private static final int BATCH_HEADER_BYTES = 61;
+    private static final int BASE_OFFSET_INDEX = 0;
+    private static final int LEADER_EPOCH_INDEX = 12;
+
+    /** A lower batch.bytes.max is meant for producers, and must not keep a group from storing its members. */
+    private static final int BATCH_LIMIT_MIN = 1 << 20;
 
     private final Lane lane;
     private final LanePartition partition;
     private final LaneFaults faults;
     private final EpochClock clock;
+    private final int batchBytesMax;
     private @Nullable BatchBuilder builder;
     private long builderBytes;
     private long loadedTo;
     private int skipped;
 
-    GroupPartitionLog(Lane lane, LanePartition partition, LaneFaults faults, EpochClock clock) {
+    GroupPartitionLog(Lane lane, LanePartition partition, LaneFaults faults, LaneContext context) {
         this.lane = lane;
         this.partition = partition;
         this.faults = faults;
-        this.clock = clock;
+        this.clock = context.wallClock();
+        this.batchBytesMax = Math.max(BATCH_LIMIT_MIN, context.config().batchBytesMax());
     }
 
     /**
@@ -75,7 +84,7 @@ final class GroupPartitionLog implements GroupLog {
         RecordCursor records = batch.records();
         while (records.next()) {
             Entry entry = new Entry(records.key(), records.valueLength() < 0 ? null : records.value());
-            if (!coordinator.replay(entry, records.timestamp()) && Integer.bitCount(++skipped) == 1) {
+            if (!coordinator.replay(entry) && Integer.bitCount(++skipped) == 1) {
                 LOG.warn(
                         "Skipping a group record of unknown format: partition={}, offset={}, skipped={}",
                         partition.log.partition(),
@@ -87,7 +96,6 @@ final class GroupPartitionLog implements GroupLog {
 
     @Override
     public Result append(List<Entry> entries) {
-        int batchBytesMax = partition.log.config().batchBytesMax();
         long bytes = 0;
         for (Entry entry : entries) {
             long bound = BATCH_HEADER_BYTES + BatchBuilder.sizeBound(entry.key().length, valueLength(entry));
@@ -96,14 +104,14 @@ final class GroupPartitionLog implements GroupLog {
                         0,
                         GroupReply.of(
                                 ErrorCode.GROUP_MAX_SIZE_REACHED,
-                                "a group's record does not fit in a batch: bytes=" + bound + ", batch.bytes.max="
-                                        + batchBytesMax + "; raise that setting on the brokers"));
+                                "a group's record does not fit in a batch: bytes=" + bound + ", limit=" + batchBytesMax
+                                        + "; raise batch.bytes.max on the brokers above that size"));
             }
             bytes += bound;
         }
         int appended = 0;
         while (appended < entries.size()) {
-            BatchBuilder batch = emptyBatch(bytes, batchBytesMax);
+            BatchBuilder batch = emptyBatch(bytes);
             long timestamp = Math.max(0, clock.time());
             for (Entry entry : entries.subList(appended, entries.size())) {
                 if (!batch.hasRoomFor(entry.key().length, valueLength(entry))) {
@@ -112,6 +120,10 @@ final class GroupPartitionLog implements GroupLog {
                 batch.append(timestamp, entry.key(), entry.value());
             }
             batch.build(-1, (short) -1, -1);
+            // The checksum covers neither field.
+            UnsafeBuffer placed = new UnsafeBuffer(batch.buffer(), 0, batch.length());
+            placed.putLong(BASE_OFFSET_INDEX, partition.log.logEndOffset(), ByteOrder.BIG_ENDIAN);
+            placed.putInt(LEADER_EPOCH_INDEX, partition.leaderEpoch(), ByteOrder.BIG_ENDIAN);
             String failure = lane.appendInternal(partition, batch.buffer(), batch.length());
             if (failure != null) {
                 return new Result(
@@ -126,8 +138,8 @@ final class GroupPartitionLog implements GroupLog {
     }
 
     /** Reuses the builder, because its memory is direct. */
-    private BatchBuilder emptyBatch(long wantedBytes, int batchBytesMax) {
-        if (builder == null || builderBytes < Math.min(wantedBytes, batchBytesMax) || builderBytes > batchBytesMax) {
+    private BatchBuilder emptyBatch(long wantedBytes) {
+        if (builder == null || builderBytes < Math.min(wantedBytes, batchBytesMax)) {
             builderBytes = Math.min(2 * wantedBytes, batchBytesMax);
             builder = new BatchBuilder((int) builderBytes);
         }

@@ -92,20 +92,48 @@ class GroupCoordinationTest {
 
     @Test
     void shouldSplitALargeCommitAndLoadItInSlicesAfterARestart() {
-        ok(new GroupRequest.Commit("g", Membership.NONE, offsets(5000)));
-        GroupOffset large = new GroupOffset("t", TOPIC_ID, 0, 1, -1, "x".repeat(3000));
-        assertTrue(ask(new GroupRequest.Commit("g", Membership.NONE, List.of(large)))
-                .message()
-                .contains("batch.bytes.max=2048"));
+        ok(new GroupRequest.Commit("g", Membership.NONE, offsets(20_000)));
         cluster.close(1);
         cluster.start(1);
 
-        assertEquals(offsets(5000), ok(new GroupRequest.FetchOffsets("g")).offsets());
+        assertEquals(offsets(20_000), ok(new GroupRequest.FetchOffsets("g")).offsets());
         assertEquals(
                 "g",
                 ok(new GroupRequest.ListGroups(GroupsTopic.partitionOf("g")))
                         .group()
                         .group());
+    }
+
+    @Test
+    void shouldStoreAndReplicateAGroupThatExceedsTheSegmentSizeAndTheBatchLimit() {
+        cluster.start(2, config -> config.segmentBytes(4096).batchBytesMax(1024));
+        cluster.start(3, config -> config.segmentBytes(4096).batchBytesMax(1024));
+        String id = ask(join("")).memberId();
+        Membership member = new Membership(id, "", ok(join(id)).group().generation());
+        try (Client user = Client.connect(first.address())) {
+            user.admin().alterTopic(GroupsTopic.NAME, Map.of("segment.bytes", "1024", "segment.ms", "1"));
+        }
+        Cluster.await(
+                "all replicas",
+                () -> cluster.states(GroupsTopic.NAME).values().stream()
+                        .allMatch(state -> state.isr().size() == 3 && !state.isReassigning()));
+
+        GroupReply tooLarge =
+                ask(new GroupRequest.Sync("g", member, List.of(new GroupRequest.Entry(id, new byte[1 << 20]))));
+        assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, tooLarge.code());
+        assertTrue(tooLarge.message().contains("raise batch.bytes.max"), tooLarge.message());
+        byte[] assignment = new byte[1_000_000];
+        ok(new GroupRequest.Sync("g", member, List.of(new GroupRequest.Entry(id, assignment))));
+        var offset = List.of(new GroupOffset("t", TOPIC_ID, 0, 1, -1, "x".repeat(4096)));
+        ok(new GroupRequest.Commit("g", member, offset));
+        cluster.close(cluster.state(GroupsTopic.NAME, GroupsTopic.partitionOf("g"))
+                .leader()
+                .broker());
+
+        assertArrayEquals(
+                assignment, ok(new GroupRequest.Sync("g", member, List.of())).assignment());
+        assertEquals(offset, ok(new GroupRequest.FetchOffsets("g")).offsets());
+        ok(new GroupRequest.Commit("g", member, offset));
     }
 
     @Test

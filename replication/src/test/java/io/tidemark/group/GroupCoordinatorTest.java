@@ -173,6 +173,20 @@ class GroupCoordinatorTest {
     }
 
     @Test
+    void shouldKeepOffsetsForAWholeRetentionPeriodUnderACoordinatorWithAnotherClock() {
+        settings = new GroupSettings(2 * HOUR_MS, 1 << 20);
+        for (long clockMs : new long[] {1000 * HOUR_MS, -1000 * HOUR_MS}) {
+            ok(commit(Membership.NONE, 1));
+            nowMs = clockMs;
+            coordinator = load();
+            advance(HOUR_MS);
+            assertEquals(List.of(1L), committed());
+            advance(HOUR_MS);
+            assertEquals(List.of(), committed());
+        }
+    }
+
+    @Test
     void shouldServeExistingGroupsAtTheMemoryLimit() {
         settings = new GroupSettings(Long.MAX_VALUE, 1 << 20);
         coordinator = load();
@@ -200,8 +214,8 @@ class GroupCoordinatorTest {
                 new GroupRequest.Commit(
                         "g", Membership.NONE, List.of(new GroupOffset("t", TOPIC_ID, 0, 0, 0, "x".repeat(4097)))));
         assertEquals(List.of(), log);
-        assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 9}, null), 0));
-        assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 1, 127, 0, 0, 0}, null), 0));
+        assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 9}, null)));
+        assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 1, 127, 0, 0, 0}, null)));
     }
 
     private GroupCoordinator load() {
@@ -212,7 +226,7 @@ class GroupCoordinatorTest {
             log.addAll(entries);
             return new GroupLog.Result(entries.size(), GroupReply.OK);
         });
-        log.forEach(entry -> assertTrue(next.replay(entry, nowMs)));
+        log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;
     }
@@ -220,7 +234,7 @@ class GroupCoordinatorTest {
     private void advance(long ms) {
         nowMs += ms;
         if (nowMs >= coordinator.deadlineMs()) {
-            coordinator.onTime(nowMs, nowMs, id -> topicExists);
+            coordinator.onTime(nowMs, id -> topicExists);
         }
     }
 
@@ -300,7 +314,7 @@ class GroupCoordinatorTest {
 
     private CompletableFuture<GroupReply> send(GroupRequest request) {
         CompletableFuture<GroupReply> reply = new CompletableFuture<>();
-        coordinator.handle(request, result -> assertTrue(reply.complete(result)), nowMs, nowMs);
+        coordinator.handle(request, result -> assertTrue(reply.complete(result)), nowMs);
         return reply;
     }
 }
