@@ -7,7 +7,12 @@ public enum CleanupPolicy {
     /** Compaction keeps the last record of each key, regardless of age and size. */
     COMPACT("compact"),
     /** Both apply, so retention can delete the last record of a key. */
-    COMPACT_AND_DELETE("compact,delete");
+    COMPACT_AND_DELETE("compact,delete"),
+    /**
+     * Only an explicit deletion removes records. At {@link LogStoreConfig#bytesMax()}, appends throw {@link
+     * SizeLimitException}.
+     */
+    NONE("none");
 
     private final String label;
 
@@ -16,18 +21,19 @@ public enum CleanupPolicy {
     }
 
     /**
-     * Parses {@code delete}, {@code compact}, or both in any order with a comma between them.
+     * Parses {@code none}, {@code delete}, {@code compact}, or the last two in any order with a comma between them.
      *
      * @throws IllegalArgumentException for any other text
      */
     public static CleanupPolicy parse(String text) {
         return switch (text.strip().replaceAll("\\s*,\\s*", ",")) {
+            case "none" -> NONE;
             case "delete" -> DELETE;
             case "compact" -> COMPACT;
             case "compact,delete", "delete,compact" -> COMPACT_AND_DELETE;
             default ->
                 throw new IllegalArgumentException("unknown cleanup policy: cleanup.policy='" + text
-                        + "'; use 'delete', 'compact' or 'compact,delete'");
+                        + "'; use 'delete', 'compact', 'compact,delete' or 'none'");
         };
     }
 
@@ -38,11 +44,11 @@ public enum CleanupPolicy {
 
     /** {@return whether compaction applies} */
     public boolean compacts() {
-        return this != DELETE;
+        return this == COMPACT || this == COMPACT_AND_DELETE;
     }
 
     /** {@return whether retention by age and size applies} */
     public boolean deletes() {
-        return this != COMPACT;
+        return this == DELETE || this == COMPACT_AND_DELETE;
     }
 }

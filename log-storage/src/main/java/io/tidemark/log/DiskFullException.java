@@ -5,7 +5,7 @@ package io.tidemark.log;
  * The operation had no effect, the log remains usable, and the call can
  * be retried once they are available.
  */
-public final class DiskFullException extends StorageException {
+public class DiskFullException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     /**
@@ -16,5 +16,9 @@ public final class DiskFullException extends StorageException {
      */
     public DiskFullException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    DiskFullException(String message) {
+        super(message);
     }
 }

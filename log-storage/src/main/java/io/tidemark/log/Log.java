@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * LogStore}, or a standalone one from {@link #open}.
  *
  * <p><b>Threading.</b> Only the owner thread may append, start epochs and truncate. The first thread to do so is the
- * owner until it calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has no
- * owner, so any thread may call these methods. Other methods are thread-safe. An append is visible to every read
+ * owner until it ends or calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has
+ * no owner, so any thread may call these methods. Other methods are thread-safe. An append is visible to every read
  * that starts after it. To delete old records and close files, maintenance sometimes needs the owner to roll or unmap
  * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
  * when {@link #hasOwnerWork()} is true.
@@ -65,15 +65,15 @@ public final class Log implements AutoCloseable {
         truncation = new LogTruncation(state);
         flusher = new LogFlusher(state);
         retention = new LogRetention(state);
-        ownership = new WriterGuard(state.partition(), isShared);
+        ownership = new WriterGuard(state.partition(), isShared, appender::release);
         producers = new LogProducers(state, reader);
         maintenance = new LogMaintenance(this, state, appender, flusher, retention, ownership);
     }
 
     /**
-     * Opens or creates a standalone log with default settings. Any thread may append, and a background thread runs
-     * maintenance. The directory is locked against other processes and other users in this JVM. Closing the log stops
-     * the thread and releases the lock.
+     * Opens or creates a standalone log with its {@linkplain LogConfig stored settings}, and defaults for the rest. Any
+     * thread may append, and a background thread runs maintenance. The directory is locked against other processes and
+     * other users in this JVM. Closing the log stops the thread and releases the lock.
      *
      * @param dir the data directory, created when it is missing
      * @return the log
@@ -98,7 +98,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Like {@link #openSingleWriter}.
+     * Like {@link #openSingleWriter}, but logs a warning if the settings need maintenance and {@link #maintain()} is
+     * not called in the first seconds.
      *
      * @deprecated unlike {@link #open(Path)}, it allows one appending thread and runs no maintenance; use {@link
      *     #openShared(Path, LogConfig)} or {@link #openSingleWriter}
@@ -106,7 +107,7 @@ public final class Log implements AutoCloseable {
     @Deprecated
     @SuppressWarnings("InlineMeSuggester")
     public static Log open(Path dir, LogConfig config) {
-        return openSingleWriter(dir, config);
+        return StandaloneLogRunner.openWithReminder(dir, config);
     }
 
     /** Like {@link #open(Path)}, with the given settings: any thread may append, and maintenance is automatic. */
@@ -426,6 +427,7 @@ public final class Log implements AutoCloseable {
             appender.settle();
             final long end = truncation.truncateTo(offset);
             lowerPositions();
+            state.callbacks().sizeLimit().invalidate();
             return end;
         } finally {
             ownership.exit();
@@ -445,6 +447,7 @@ public final class Log implements AutoCloseable {
         try {
             appender.settle();
             truncation.restartAt(offset);
+            state.callbacks().sizeLimit().invalidate();
             lowerPositions();
         } finally {
             ownership.exit();
@@ -663,7 +666,8 @@ public final class Log implements AutoCloseable {
      * Returns copies of records. To avoid copying, use {@link #tail} with a handler. Thread-safe.
      *
      * @param fromOffset the first offset; within a gap, reading starts at the next record
-     * @param recordsMax maximum number of records, 0 or more
+     * @param recordsMax maximum number of records, 0 or more; fewer are returned once the copies fill a quarter of the
+     *     heap
      * @return records in the order of their offsets, empty at the end of the log
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
      * @throws StorageException if a read fails or the log is corrupt

@@ -4,11 +4,18 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.retention.RetentionRules;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of one log. Validation reports all invalid settings together.
+ *
+ * <p>A log stores the settings that decide what it deletes: {@code cleanupPolicy}, {@code retentionAge}, {@code
+ * retentionBytes}, {@code tombstoneRetention}, {@code dirtyRatioMin} and both compaction lags. For each of these that a
+ * configuration does not set explicitly, an existing log keeps its stored value. {@link Log#config()} has the result.
  *
  * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
  *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files.
@@ -43,6 +50,8 @@ import java.util.Objects;
  *     stored it; default 0
  * @param compactionLagMax {@code max.compaction.lag.ms}: the time after which a record's segment is rolled and
  *     compacted regardless of the dirty ratio, at least 1 ms and {@code compactionLagMin}; default {@link #FOREVER}
+ * @param explicitSettings the names of the stored settings that were set, in a builder or as constructor arguments.
+ *     {@link #equals} ignores it.
  */
 public record LogConfig(
         int segmentBytes,
@@ -62,7 +71,8 @@ public record LogConfig(
         Duration tombstoneRetention,
         double dirtyRatioMin,
         Duration compactionLagMin,
-        Duration compactionLagMax) {
+        Duration compactionLagMax,
+        Set<String> explicitSettings) {
     /** An unlimited duration. */
     public static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
     /** An unlimited size or count. */
@@ -80,6 +90,14 @@ public record LogConfig(
 
     private static final Duration TOMBSTONE_RETENTION_DEFAULT = Duration.ofDays(1);
     private static final double DIRTY_RATIO_DEFAULT = 0.5;
+    private static final Set<String> STORED = Set.of(
+            "retentionAge",
+            "retentionBytes",
+            "cleanupPolicy",
+            "tombstoneRetention",
+            "dirtyRatioMin",
+            "compactionLagMin",
+            "compactionLagMax");
 
     /**
      * Checks all settings.
@@ -117,12 +135,58 @@ public record LogConfig(
         if (extentBytes % EXTENT_BYTES_MIN != 0) {
             problems.add("extentBytes=" + extentBytes + " is not a multiple of " + EXTENT_BYTES_MIN);
         }
+        explicitSettings = Set.copyOf(explicitSettings);
+        if (!STORED.containsAll(explicitSettings)) {
+            problems.add("explicitSettings=" + explicitSettings + " has a name that is not in " + STORED);
+        }
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
     }
 
-    /** Creates a configuration without compaction. */
+    /** Creates a configuration that sets everything explicitly. */
+    public LogConfig(
+            int segmentBytes,
+            int indexIntervalBytes,
+            int indexBytes,
+            int batchBytesMax,
+            int extentBytes,
+            TimestampType timestampType,
+            Duration timestampDifferenceMax,
+            Duration segmentAge,
+            Duration retentionAge,
+            long retentionBytes,
+            LogDurability durability,
+            long flushRecords,
+            Duration flushInterval,
+            CleanupPolicy cleanupPolicy,
+            Duration tombstoneRetention,
+            double dirtyRatioMin,
+            Duration compactionLagMin,
+            Duration compactionLagMax) {
+        this(
+                segmentBytes,
+                indexIntervalBytes,
+                indexBytes,
+                batchBytesMax,
+                extentBytes,
+                timestampType,
+                timestampDifferenceMax,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                durability,
+                flushRecords,
+                flushInterval,
+                cleanupPolicy,
+                tombstoneRetention,
+                dirtyRatioMin,
+                compactionLagMin,
+                compactionLagMax,
+                STORED);
+    }
+
+    /** Creates a configuration that does not set the cleanup policy or the compaction settings. */
     public LogConfig(
             int segmentBytes,
             int indexIntervalBytes,
@@ -155,7 +219,8 @@ public record LogConfig(
                 TOMBSTONE_RETENTION_DEFAULT,
                 DIRTY_RATIO_DEFAULT,
                 Duration.ZERO,
-                FOREVER);
+                FOREVER,
+                Set.of("retentionAge", "retentionBytes"));
     }
 
     private static void check(List<String> problems, String name, long value, long least, long greatest) {
@@ -168,6 +233,38 @@ public record LogConfig(
         if (value.compareTo(least) < 0 || value.compareTo(FOREVER) > 0) {
             problems.add(name + "=" + value + " is outside " + least + " to " + FOREVER);
         }
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof LogConfig config && values().equals(config.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
+    }
+
+    private List<Object> values() {
+        return List.of(
+                segmentBytes,
+                indexIntervalBytes,
+                indexBytes,
+                batchBytesMax,
+                extentBytes,
+                timestampType,
+                timestampDifferenceMax,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                durability,
+                flushRecords,
+                flushInterval,
+                cleanupPolicy,
+                tombstoneRetention,
+                dirtyRatioMin,
+                compactionLagMin,
+                compactionLagMax);
     }
 
     RetentionRules retention() {
@@ -190,7 +287,7 @@ public record LogConfig(
 
     /** {@return a builder that holds these settings} */
     public Builder toBuilder() {
-        return builder()
+        final Builder builder = builder()
                 .segmentBytes(segmentBytes)
                 .indexIntervalBytes(indexIntervalBytes)
                 .indexBytes(indexBytes)
@@ -209,6 +306,8 @@ public record LogConfig(
                 .dirtyRatioMin(dirtyRatioMin)
                 .compactionLagMin(compactionLagMin)
                 .compactionLagMax(compactionLagMax);
+        builder.explicit.retainAll(explicitSettings);
+        return builder;
     }
 
     /** A configuration builder; not thread-safe. */
@@ -232,7 +331,14 @@ public record LogConfig(
         private Duration compactionLagMin = Duration.ZERO;
         private Duration compactionLagMax = FOREVER;
 
+        private final Set<String> explicit = new HashSet<>();
+
         private Builder() {}
+
+        private Builder set(String name) {
+            explicit.add(name);
+            return this;
+        }
 
         /**
          * Sets the maximum size of a segment file.
@@ -330,7 +436,7 @@ public record LogConfig(
          */
         public Builder retentionAge(Duration age) {
             this.retentionAge = age;
-            return this;
+            return set("retentionAge");
         }
 
         /**
@@ -341,7 +447,7 @@ public record LogConfig(
          */
         public Builder retentionBytes(long bytes) {
             this.retentionBytes = bytes;
-            return this;
+            return set("retentionBytes");
         }
 
         /**
@@ -378,14 +484,14 @@ public record LogConfig(
         }
 
         /**
-         * Sets whether the log is compacted, subject to retention, or both.
+         * Sets whether the log is compacted, subject to retention, both or neither.
          *
          * @param policy see {@link LogConfig}
          * @return this
          */
         public Builder cleanupPolicy(CleanupPolicy policy) {
             this.cleanupPolicy = policy;
-            return this;
+            return set("cleanupPolicy");
         }
 
         /**
@@ -396,7 +502,7 @@ public record LogConfig(
          */
         public Builder tombstoneRetention(Duration time) {
             this.tombstoneRetention = time;
-            return this;
+            return set("tombstoneRetention");
         }
 
         /**
@@ -407,7 +513,7 @@ public record LogConfig(
          */
         public Builder dirtyRatioMin(double ratio) {
             this.dirtyRatioMin = ratio;
-            return this;
+            return set("dirtyRatioMin");
         }
 
         /**
@@ -418,7 +524,7 @@ public record LogConfig(
          */
         public Builder compactionLagMin(Duration lag) {
             this.compactionLagMin = lag;
-            return this;
+            return set("compactionLagMin");
         }
 
         /**
@@ -429,7 +535,7 @@ public record LogConfig(
          */
         public Builder compactionLagMax(Duration lag) {
             this.compactionLagMax = lag;
-            return this;
+            return set("compactionLagMax");
         }
 
         /**
@@ -457,7 +563,8 @@ public record LogConfig(
                     tombstoneRetention,
                     dirtyRatioMin,
                     compactionLagMin,
-                    compactionLagMax);
+                    compactionLagMax,
+                    explicit);
         }
     }
 }

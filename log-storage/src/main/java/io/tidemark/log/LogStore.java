@@ -17,6 +17,7 @@ import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.LogUse;
 import io.tidemark.log.store.OpenLogs;
 import io.tidemark.log.store.OpenWriters;
+import io.tidemark.log.store.StandaloneLogRunner;
 import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
@@ -104,7 +105,7 @@ public final class LogStore implements AutoCloseable {
         this.life = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
-        this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact);
+        this.listeners = new StoreListeners(logs, storeMetadata, writers, this::compact, config.bytesMax());
         final StoreContext context = new StoreContext(listeners, cleanup, reserve, clock);
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
@@ -112,7 +113,7 @@ public final class LogStore implements AutoCloseable {
         this.maintenance = new StoreMaintenance(
                 context,
                 writers,
-                new StoreRetention(storeMetadata.offsets(), config, clock.nowMs()),
+                new StoreRetention(storeMetadata.offsets(), config, listeners.sizeLimit(), clock.nowMs()),
                 storeMetadata,
                 removal,
                 scrubber);
@@ -242,7 +243,7 @@ public final class LogStore implements AutoCloseable {
      *
      * @param tp the partition
      * @param topicId the topic id
-     * @param config settings
+     * @param config settings; the log keeps the {@linkplain LogConfig stored ones} that this does not set
      * @param retentionLimit records at or above this offset must not be deleted: the high watermark of a replicated
      *     log; called by any thread; negative when nothing may be deleted
      * @return the log; {@link #closeLog} or its own {@code close} closes it
@@ -251,14 +252,27 @@ public final class LogStore implements AutoCloseable {
      * @throws StorageException if an I/O error occurs
      */
     public Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
-        Objects.requireNonNull(tp, "tp");
-        Objects.requireNonNull(topicId, "topicId");
-        Objects.requireNonNull(config, "config");
-        Objects.requireNonNull(retentionLimit, "retentionLimit");
         return openLog(tp, topicId, config, new LogUse(retentionLimit, false));
     }
 
+    /**
+     * Like {@link #openLog(TopicPartition, UUID, LogConfig, LongSupplier)}, for a log whose settings are kept
+     * elsewhere, as a broker's are. The configuration applies as given, also in {@link #reconfigure}, and is not
+     * stored.
+     */
+    public Log openReplica(TopicPartition tp, UUID topicId, LogConfig config, LongSupplier retentionLimit) {
+        return openLog(tp, topicId, config, new LogUse(retentionLimit, false), false);
+    }
+
     Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use) {
+        return openLog(tp, topicId, config, use, true);
+    }
+
+    private Log openLog(TopicPartition tp, UUID topicId, LogConfig config, LogUse use, boolean storesSettings) {
+        Objects.requireNonNull(tp, "tp");
+        Objects.requireNonNull(topicId, "topicId");
+        Objects.requireNonNull(config, "config");
+        Objects.requireNonNull(use.retentionLimit(), "retentionLimit");
         requireOpen();
         if (!busy.add(tp)) {
             throw new IllegalStateException("log is being opened: log=" + tp + "; open it once");
@@ -268,8 +282,12 @@ public final class LogStore implements AutoCloseable {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
             final Log log = loader.open(tp, topicId, config, use);
+            if (storesSettings) {
+                applyStoredSettings(log);
+            }
             logs.add(log);
             storeMetadata.logOpened(log);
+            listeners.sizeLimit().invalidate();
             return log;
         } catch (final IOException e) {
             throw failed("log cannot be opened: log=" + tp, e);
@@ -278,11 +296,25 @@ public final class LogStore implements AutoCloseable {
         }
     }
 
+    private void applyStoredSettings(Log log) throws IOException {
+        try {
+            log.maintenance().settings().open(!log.partition().equals(StandaloneLogRunner.STANDALONE));
+        } catch (final IOException | RuntimeException e) {
+            storeMetadata.logOpened(log);
+            try {
+                log.close();
+            } catch (final StorageException suppressed) {
+                e.addSuppressed(suppressed);
+            }
+            throw e;
+        }
+    }
+
     /**
      * Recovers, in parallel, all unopened logs that were not closed cleanly or have lost files since, so that they open
      * quickly later. Blocks until all are done.
      *
-     * @param config settings of the logs
+     * @param config settings of the logs; their stored settings do not change, and retention deletes nothing
      * @param executor runs a task for each log; as many logs are recovered at once as it has threads
      * @param listener is notified of each log
      * @return the number of logs that could not be recovered, and were left as they were
@@ -431,9 +463,14 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Changes the settings of an open log, including its retention, until it is closed. Has no effect if it is not
-     * open. Sizes apply from the next segment. The durability, the index settings and {@code timestampDifferenceMax}
-     * keep the values that the log was opened with, and so does the size limit for appended batches. Does not block.
+     * Changes the settings of an open log. Has no effect if it is not open. Sizes apply from the next segment. The
+     * durability, the index settings and {@code timestampDifferenceMax} keep the values that the log was opened with,
+     * and so does the size limit for appended batches.
+     *
+     * <p>A {@linkplain LogConfig stored setting} changes only if the configuration sets it, and the call then blocks
+     * until it is durable. For a log from {@link #openReplica}, all settings apply as given, without blocking.
+     *
+     * @throws StorageException if the settings cannot be stored; the log has then failed
      */
     public void reconfigure(TopicPartition tp, LogConfig config) {
         Objects.requireNonNull(config, "config");

@@ -24,8 +24,10 @@ import java.util.OptionalInt;
  * @param checkpointInterval minimum time between checkpoints that advance recovery points, 0 or more; default 5 s. A
  *     stale recovery point lengthens recovery but loses no data.
  * @param retentionInterval time between retention checks, 0 or more; default 30 s
- * @param bytesMax maximum total size of all open logs; default {@link LogConfig#UNLIMITED}. Above it, the oldest
- *     deletable closed segments of any log are deleted. Large active segments are rolled early if active segments use
+ * @param bytesMax maximum total size of all open logs; default {@link LogConfig#UNLIMITED}. Above it, compacted
+ *     logs are compacted, and then the oldest closed segments of any log whose policy deletes are deleted, with a
+ *     warning. If the other logs alone reach it, those with {@link CleanupPolicy#NONE} reject appends.
+ *     Large active segments are rolled early if active segments use
  *     more than half. Failed and unopened logs do not count, so that no record is deleted to make room for them.
  * @param reserveBytes disk space to keep free, 0 or more; default {@link #RESERVE_BY_DISK}: 5% of the disk, at most 1
  *     GiB. Appends that would use it throw {@link DiskFullException}.

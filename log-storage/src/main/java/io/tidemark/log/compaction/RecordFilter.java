@@ -2,7 +2,7 @@ package io.tidemark.log.compaction;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.format.RecordFields;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.LongHashSet;
 
@@ -18,9 +18,16 @@ public final class RecordFilter {
         REMOVE
     }
 
+    /** The state of a Kafka transaction. */
+    public enum Outcome {
+        COMMITTED,
+        ABORTED,
+        OPEN
+    }
+
     private final KeyMap keys;
     private final RecentBatches recent = new RecentBatches();
-    private final Predicate<RecordBatch> aborted;
+    private final Function<RecordBatch, Outcome> outcomes;
     private final long startOffset;
     private final long dirtyFrom;
     private final long tombstonesBelow;
@@ -32,22 +39,31 @@ public final class RecordFilter {
     private final long[] keyedOffsets = new long[KeyMap.PREFETCH_MAX];
     private int epoch = -1;
     private long endOffset;
+    private long openTransaction = Long.MAX_VALUE;
     private long firstTombstone = Long.MAX_VALUE;
 
-    public RecordFilter(CompactionPolicy.Plan plan, long startOffset, KeyMap keys, Predicate<RecordBatch> aborted) {
+    public RecordFilter(
+            CompactionPolicy.Plan plan, long startOffset, KeyMap keys, Function<RecordBatch, Outcome> outcomes) {
         this.keys = keys;
-        this.aborted = aborted;
+        this.outcomes = outcomes;
         this.startOffset = startOffset;
         dirtyFrom = plan.dirtyFrom();
         endOffset = plan.endOffset();
         tombstonesBelow = plan.tombstonesBelow();
     }
 
-    /** Scans the reader's batch. Returns false at the end of the pass, which comes early if the key map is full. */
+    /** Scans the reader's batch. Returns false at the end of the pass, which a full key map or an open transaction
+     * brings forward. */
     public boolean scan(BatchReader reader) {
         final RecordBatch batch = reader.batch();
         if (batch.lastOffset() < startOffset) {
             return true;
+        }
+        if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && isOpen(batch)) {
+            // Its records may yet be aborted, so neither they nor later ones may supersede anything.
+            openTransaction = Math.max(dirtyFrom, batch.baseOffset());
+            endOffset = openTransaction;
+            return false;
         }
         if (batch.leaderEpoch() != epoch) {
             epoch = batch.leaderEpoch();
@@ -144,7 +160,20 @@ public final class RecordFilter {
     }
 
     private boolean isAborted(RecordBatch batch) {
-        return batch.isTransactional() && aborted.test(batch);
+        return batch.isTransactional() && outcomes.apply(batch) == Outcome.ABORTED;
+    }
+
+    /** Kafka's compaction can remove the marker of a transaction that has no records left. */
+    private boolean isOpen(RecordBatch batch) {
+        return batch.isTransactional()
+                && !batch.isControl()
+                && batch.recordCount() > 0
+                && outcomes.apply(batch) == Outcome.OPEN;
+    }
+
+    /** The offset of the open transaction that ended the scan, or {@code Long.MAX_VALUE}. */
+    public long openTransaction() {
+        return openTransaction;
     }
 
     /** The offset from which all records are kept. */

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ public final class CompactionPass {
     private final long truncations;
     private final long tombstonesBelow;
     private final RecordFilter filter;
+    private final LongConsumer onOpenTransaction;
     private final BatchReader reader = new BatchReader();
     private final BatchRewriter rewriter;
     /** The segments being read: one during the scan, later those that become one file. */
@@ -53,7 +55,9 @@ public final class CompactionPass {
             LogRetention retention,
             ClosedSegments closedSegments,
             RecordFilter filter,
-            long tombstonesBelow) {
+            long tombstonesBelow,
+            LongConsumer onOpenTransaction) {
+        this.onOpenTransaction = onOpenTransaction;
         this.state = state;
         this.retention = retention;
         this.closedSegments = closedSegments;
@@ -138,6 +142,9 @@ public final class CompactionPass {
                                 filter.endOffset(),
                                 filter.firstTombstone(),
                                 state.storeClock().nowMs()));
+                if (filter.openTransaction() != Long.MAX_VALUE) {
+                    onOpenTransaction.accept(filter.openTransaction());
+                }
                 return false;
             }
             groupEnd = isScanning ? view.segment(first + 1).baseOffset() : mergeEnd(base);
@@ -244,6 +251,7 @@ public final class CompactionPass {
         } finally {
             if (isSwapped) {
                 retention.merged(group);
+                state.callbacks().sizeLimit().invalidate();
                 // Outside the lock: unmapping a deleted file frees its blocks, which would delay flushes.
                 for (final Segment source : group) {
                     source.retire();

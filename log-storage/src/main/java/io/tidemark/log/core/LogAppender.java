@@ -33,10 +33,12 @@ import org.jspecify.annotations.Nullable;
  * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only.
  */
 public final class LogAppender {
+    private static final String GAP_MARKER = "tidemark.gaps";
     private static final int RETAINED_BYTES_MAX = 64 << 10;
     private static final int GATHERED_MAX = 1 << 20;
 
     private final LogState state;
+    private final SizeLimit sizeLimit;
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordFields record = new RecordFields();
     private final AppendTimeStamp stamp = new AppendTimeStamp();
@@ -44,6 +46,7 @@ public final class LogAppender {
     private final boolean isGathering;
     private final long timestampDifferenceMaxMs;
     private boolean isHeld;
+    private boolean hasGapMarker;
     private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
     /** The length of the last batch that found no space, or 0 once there is space for it. */
     private int rejectedLength;
@@ -52,6 +55,7 @@ public final class LogAppender {
 
     public LogAppender(LogState state) {
         this.state = state;
+        sizeLimit = state.callbacks().sizeLimit();
         isGathering = state.config().durability() == LogDurability.FSYNCED;
         timestampDifferenceMaxMs = state.config().timestampDifferenceMax().toMillis();
     }
@@ -130,11 +134,30 @@ public final class LogAppender {
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
             throw rejected(BatchDefect.BAD_OFFSET, batch, index, length);
         }
+        if (sizeLimit.appliesTo(state.config())) {
+            sizeLimit.take(state.partition(), length);
+            rollForSizeLimit();
+        }
         startEpoch(leaderEpoch);
         final boolean isStamped = state.config().timestampType() == TimestampType.APPEND_TIME
                 || isFarFromClock(BatchDescriptor.maxTimestamp(batch, index));
         store(batch, index, length, baseOffset, leaderEpoch, isStamped);
+        announceMarker(batch, index);
         return baseOffset;
+    }
+
+    /** Lets compaction go on if it has stopped at the transaction that this batch ends. */
+    private void announceMarker(DirectBuffer batch, int index) {
+        if ((BatchDescriptor.attributes(batch, index) & BatchDescriptor.CONTROL_MASK) != 0) {
+            settle();
+            state.transactions().onMarkerAppended();
+        }
+    }
+
+    private void rollForSizeLimit() {
+        if (state.view().active().size() >= sizeLimit.segmentBytesMax()) {
+            state.setRollRequested(true);
+        }
     }
 
     private boolean isFarFromClock(long timestamp) {
@@ -194,14 +217,39 @@ public final class LogAppender {
                         + "; nothing of it was stored, fetch from the log's end in the current epoch");
             }
             final int size = (int) BatchDescriptor.sizeInBytes(batches, at);
+            if (baseOffset > end && !hasGapMarker) {
+                markGap();
+            }
+            if (sizeLimit.appliesTo(state.config())) {
+                rollForSizeLimit();
+            }
             if (epoch > latest) {
                 state.changeEpochs(epochs -> epochs.with(epoch, baseOffset));
             }
             store(batches, at, size, baseOffset, epoch, false);
+            announceMarker(batches, at);
             at += size;
             left -= size;
         }
         return end();
+    }
+
+    /** Tells offline tools that offsets are missing because the leader had compacted them, whatever the policy is. */
+    private void markGap() {
+        try {
+            state.files()
+                    .fileSystem()
+                    .open(state.files().directory().resolve(GAP_MARKER), OpenMode.CREATE)
+                    .close();
+            state.directorySync().changed();
+            hasGapMarker = true;
+        } catch (final NoSpaceException e) {
+            throw state.diskFull(e);
+        } catch (final NoDescriptorException e) {
+            throw state.noDescriptor("batch was not appended", e);
+        } catch (final IOException e) {
+            throw state.fail("batch cannot be appended", e);
+        }
     }
 
     private BatchDefect checked(DirectBuffer batch, int index, int length, int bytesMax) {

@@ -9,6 +9,7 @@ import io.tidemark.log.compaction.RecordFilter;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.CleanerCheckpoint;
+import io.tidemark.log.retention.LogFacts;
 import io.tidemark.log.segment.LogView;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +23,15 @@ public final class LogCleaner {
     private final LogRetention retention;
     private final ClosedSegments closedSegments;
     private long retryAtMs = Long.MIN_VALUE;
+    /** The store's size limit asks for compaction up to this offset, regardless of the dirty ratio. */
+    private long wantedBelow;
+
+    private @Nullable OpenTransaction openTransaction;
     /** Guarded by the flush lock. */
     private boolean hasCheckpoint;
+
+    /** Where a pass stopped. It holds until the log is truncated or a marker arrives. */
+    private record OpenTransaction(long offset, long truncations, long markersAppended) {}
 
     LogCleaner(Log log, LogState state, LogRetention retention, ClosedSegments closedSegments) {
         this.log = log;
@@ -37,12 +45,90 @@ public final class LogCleaner {
         return state.config().cleanupPolicy().compacts() && nowMs >= retryAtMs;
     }
 
+    /**
+     * Asks for all records to be compacted that may be, and returns whether there are any. Rolls the active segment if
+     * it is among them, or larger than {@code activeBytesMax}.
+     */
+    public boolean force(long activeBytesMax, long nowMs) {
+        if (!isEnabled(nowMs)) {
+            return false;
+        }
+        final LogFacts facts = retention.facts(nowMs);
+        final int active = facts.segmentCount() - 1;
+        final int count = compactableSegments(facts, nowMs);
+        wantedBelow = count > active ? facts.endOffset() : facts.baseOffset(count);
+        if (facts.sizeBytes(active) > (count > active ? 0 : activeBytesMax)) {
+            try {
+                LogMaintenance.of(log).rollIfDue(true, nowMs);
+            } catch (final StorageException e) {
+                // The log has failed, which its next use reports.
+            }
+        }
+        return isForced(nowMs);
+    }
+
+    /** Whether the compaction that {@link #force} asked for is incomplete and can go on. */
+    public boolean isForced(long nowMs) {
+        return isEnabled(nowMs)
+                && !state.isClosed()
+                && !state.isFailed()
+                && !isAtOpenTransaction()
+                && log.cleanedOffset() < Math.min(wantedBelow, log.logEndOffset());
+    }
+
+    /** Returns the size of the segments that a forced compaction would compact for the first time. */
+    public long compactableBytes(LogFacts facts, int firstSegment, long nowMs) {
+        long bytes = 0;
+        for (int i = isEnabled(nowMs) ? compactableSegments(facts, nowMs) - 1 : -1; i >= firstSegment; i--) {
+            bytes += isDirty(facts, i) ? facts.sizeBytes(i) : 0;
+        }
+        return bytes;
+    }
+
+    /** Counts the oldest segments, including the active one, that no lag or transaction keeps from compaction. */
+    private int compactableSegments(LogFacts facts, long nowMs) {
+        final long lagMs = state.config().compactionLagMin().toMillis();
+        final boolean isStopped = isAtOpenTransaction();
+        int count = 0;
+        while (count < facts.segmentCount()
+                && (!isDirty(facts, count) || (!isStopped && nowMs - facts.storedAtMs(count) >= lagMs))) {
+            count++;
+        }
+        return count;
+    }
+
+    private boolean isDirty(LogFacts facts, int segment) {
+        return (segment + 1 < facts.segmentCount() ? facts.baseOffset(segment + 1) : facts.endOffset())
+                > log.cleanedOffset();
+    }
+
+    private boolean isAtOpenTransaction() {
+        final OpenTransaction open = openTransaction;
+        return open != null
+                && open.offset == log.cleanedOffset()
+                && open.truncations == state.truncations()
+                && open.markersAppended == state.transactions().markersAppended();
+    }
+
+    private void stopAt(OpenTransaction open) {
+        if (openTransaction == null || openTransaction.offset != open.offset) {
+            System.getLogger(Log.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "compaction stops at an open Kafka transaction: log=" + state.partition() + ", offset="
+                                    + open.offset + "; the log keeps growing: end the transaction in Kafka and copy the"
+                                    + " log again, or delete the records up to the transaction's last");
+        }
+        openTransaction = open;
+    }
+
     /** Returns the pass that is due, or null. The dirty ratio is ignored until {@code forcedBelow} is cleaned. */
     public @Nullable CompactionPass begin(long memoryBytes, long forcedBelow) throws IOException {
         synchronized (state.flushLock()) {
             if (state.isClosed()
                     || state.isFailed()
-                    || !state.config().cleanupPolicy().compacts()) {
+                    || !state.config().cleanupPolicy().compacts()
+                    || isAtOpenTransaction()) {
                 return null;
             }
             createCheckpoint();
@@ -55,7 +141,7 @@ public final class LogCleaner {
                     state.config(),
                     state.cleanerCheckpoint(),
                     new CompactionPolicy.Limits(stableOffset(view), tombstoneLimit),
-                    log.cleanedOffset() < forcedBelow,
+                    log.cleanedOffset() < Math.max(forcedBelow, wantedBelow),
                     nowMs);
             if (plan == null) {
                 return null;
@@ -64,8 +150,16 @@ public final class LogCleaner {
                     plan,
                     view.startOffset(),
                     new KeyMap(memoryBytes, state.clock().nanoTime()),
-                    batch -> state.transactions().isAborted(log, view.generation(), batch));
-            return new CompactionPass(state, retention, closedSegments, filter, plan.tombstonesBelow());
+                    batch -> state.transactions().outcome(log, view.generation(), batch));
+            final long truncations = state.truncations();
+            final long markers = state.transactions().markersAppended();
+            return new CompactionPass(
+                    state,
+                    retention,
+                    closedSegments,
+                    filter,
+                    plan.tombstonesBelow(),
+                    offset -> stopAt(new OpenTransaction(offset, truncations, markers)));
         }
     }
 

@@ -22,6 +22,7 @@ public final class LogMaintenance {
     private final WriterGuard ownership;
     private final ClosedSegments closedSegments;
     private final LogCleaner cleaner;
+    private final StoredSettings settings;
     private boolean isMarked;
     private long retryAtMs = Long.MIN_VALUE;
 
@@ -40,6 +41,7 @@ public final class LogMaintenance {
         this.ownership = ownership;
         this.closedSegments = new ClosedSegments(log, state);
         this.cleaner = new LogCleaner(log, state, retention, closedSegments);
+        this.settings = new StoredSettings(log, state);
     }
 
     public static LogMaintenance of(Log log) {
@@ -60,6 +62,7 @@ public final class LogMaintenance {
         try {
             retention.observe(nowMs);
             state.removal().resume();
+            settings.maintain(nowMs);
             final int work = flusher.maintain(nowMs) + Internals.get().writeSnapshot(log.producers());
             if (work > 0 || retention.hasScheduled() || hasFlushPolicy()) {
                 state.changed().set();
@@ -102,9 +105,14 @@ public final class LogMaintenance {
         return cleaner;
     }
 
+    public StoredSettings settings() {
+        return settings;
+    }
+
     /** Thread-safe. */
     public void reconfigure(LogConfig config) {
-        state.reconfigure(config);
+        settings.reconfigure(config);
+        state.callbacks().sizeLimit().invalidate();
     }
 
     public ClosedSegments closedSegments() {
@@ -236,6 +244,7 @@ public final class LogMaintenance {
                 Internals.get().writeSnapshot(log.producers());
                 flusher.finish();
                 cleaner.createCheckpoint();
+                settings.finish();
             } else {
                 FailureMarker.write(state.files());
             }

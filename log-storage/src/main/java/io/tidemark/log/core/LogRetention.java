@@ -292,6 +292,7 @@ public final class LogRetention {
     /** Deletes the oldest segments. The caller holds the flush lock. */
     private void drop(int dropped, long startOffset) throws IOException {
         final LogView before = state.advanceStart(dropped, startOffset);
+        state.callbacks().sizeLimit().invalidate();
         for (int i = 0; i < dropped; i++) {
             removal.expire(before.segment(i));
         }

@@ -36,6 +36,8 @@ public interface StoreCallbacks {
 
     void closed(Log log);
 
+    SizeLimit sizeLimit();
+
     /** Compacts a log on the calling thread, excluding other maintenance. */
     void compact(Log log);
 }

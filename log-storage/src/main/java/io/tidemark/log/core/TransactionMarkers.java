@@ -5,11 +5,13 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
+import io.tidemark.log.compaction.RecordFilter.Outcome;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -28,6 +30,7 @@ public final class TransactionMarkers {
     private long scannedGeneration = -1;
     private long scannedFrom;
     private long scannedTo;
+    private final AtomicLong markersAppended = new AtomicLong();
 
     /** The batches of a log. */
     public interface Source {
@@ -39,7 +42,24 @@ public final class TransactionMarkers {
         return isAborted((from, isLast) -> scan(log, from, isLast), generation, batch);
     }
 
-    public synchronized boolean isAborted(Source log, long generation, RecordBatch batch) {
+    public boolean isAborted(Source log, long generation, RecordBatch batch) {
+        return outcome(log, generation, batch) == Outcome.ABORTED;
+    }
+
+    Outcome outcome(Log log, long generation, RecordBatch batch) {
+        return outcome((from, isLast) -> scan(log, from, isLast), generation, batch);
+    }
+
+    void onMarkerAppended() {
+        markersAppended.incrementAndGet();
+    }
+
+    /** Changes whenever an open transaction may have ended. */
+    long markersAppended() {
+        return markersAppended.get();
+    }
+
+    private synchronized Outcome outcome(Source log, long generation, RecordBatch batch) {
         final long offset = batch.nextOffset();
         if (generation != scannedGeneration || offset < scannedFrom || offset > scannedTo) {
             markers.clear();
@@ -50,10 +70,10 @@ public final class TransactionMarkers {
         final NavigableMap<Long, Boolean> outcomes = outcomesOf(batch.producerId());
         while (outcomes.ceilingKey(offset) == null) {
             if (!scanToMarker(log, batch.producerId())) {
-                return false;
+                return Outcome.OPEN;
             }
         }
-        return outcomes.ceilingEntry(offset).getValue();
+        return outcomes.ceilingEntry(offset).getValue() ? Outcome.ABORTED : Outcome.COMMITTED;
     }
 
     private NavigableMap<Long, Boolean> outcomesOf(long producerId) {

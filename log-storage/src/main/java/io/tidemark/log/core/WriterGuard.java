@@ -7,8 +7,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces a single writer. The first thread to append becomes the owner, and each check costs a comparison and a
- * fence. While there is no owner, maintenance works under the lock. A shared log never has one, and each append takes
+ * Enforces a single writer. The first thread to append becomes the owner until it ends. Each check costs a
+ * comparison and a fence.
+ *
+ * <p>While there is no owner, maintenance works under the lock. A shared log never has one, and each append takes
  * the lock (tens of nanoseconds).
  *
  * <p>Closing unmaps memory, so it must wait for the writer or the JVM would crash. The owner announces entry and then
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * one sees the other.
  */
 public final class WriterGuard {
+    /** An executor starts the next task while the thread of the previous one is still ending. */
+    private static final long OWNER_END_WAIT_MS = 500;
+
     private static final VarHandle INSIDE;
 
     static {
@@ -28,6 +33,7 @@ public final class WriterGuard {
 
     private final TopicPartition partition;
     private final boolean isShared;
+    private final Runnable onOwnerEnded;
     /** Held to change the owner, or to work on a log without one. */
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -37,7 +43,9 @@ public final class WriterGuard {
 
     private volatile boolean isClosing;
 
-    public WriterGuard(TopicPartition partition, boolean isShared) {
+    /** {@code onOwnerEnded} completes what an owner left unfinished when its thread ended. */
+    public WriterGuard(TopicPartition partition, boolean isShared, Runnable onOwnerEnded) {
+        this.onOwnerEnded = onOwnerEnded;
         this.partition = partition;
         this.isShared = isShared;
     }
@@ -71,8 +79,10 @@ public final class WriterGuard {
     }
 
     private void claim() {
+        awaitOwnerEnd();
         lock.lock();
         try {
+            forgetEndedOwner();
             final Thread other = owner;
             if (other != null) {
                 throw new IllegalStateException("log is owned by another thread: log=" + partition + ", owner="
@@ -85,12 +95,41 @@ public final class WriterGuard {
         }
     }
 
+    private void awaitOwnerEnd() {
+        final Thread other = owner;
+        if (other == null) {
+            return;
+        }
+        boolean isInterrupted = Thread.interrupted();
+        try {
+            other.join(OWNER_END_WAIT_MS);
+        } catch (final InterruptedException e) {
+            isInterrupted = true;
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Requires the lock. Seeing that a thread has ended also makes all its writes visible. */
+    private void forgetEndedOwner() {
+        final Thread other = owner;
+        if (other != null && !other.isAlive()) {
+            owner = null;
+            inside = 0;
+            if (!isClosing) {
+                onOwnerEnded.run();
+            }
+        }
+    }
+
     /** Waits for an append in progress and blocks new ones until {@link #exitClosed()}. */
     public void enterToClose() {
         lock.lock();
         isClosing = true;
-        if (owner != Thread.currentThread()) {
-            while (inside > 0) {
+        final Thread other = owner;
+        if (other != null && other != Thread.currentThread()) {
+            while (inside > 0 && other.isAlive()) {
                 Thread.onSpinWait();
             }
         }
@@ -128,6 +167,7 @@ public final class WriterGuard {
     boolean tryRun(Runnable work) {
         lock.lock();
         try {
+            forgetEndedOwner();
             if (owner != null && owner != Thread.currentThread()) {
                 return false;
             }

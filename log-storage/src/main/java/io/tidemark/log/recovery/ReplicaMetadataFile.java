@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** The checksummed file in which a broker keeps a copy of a partition's metadata. Storage does not interpret it. */
 public final class ReplicaMetadataFile {
-    static final String FILE_NAME = "tidemark.replica";
+    public static final String FILE_NAME = "tidemark.replica";
     static final String TEMPORARY_NAME = FILE_NAME + SegmentFileName.TEMPORARY;
 
     private ReplicaMetadataFile() {}

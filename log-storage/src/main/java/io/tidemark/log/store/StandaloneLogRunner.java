@@ -15,8 +15,10 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,32 +32,81 @@ public final class StandaloneLogRunner implements LogRunner {
     private static final long PARK_MIN_NS = 1_000_000;
     private static final long PARK_MAX_NS = 100_000_000;
 
+    private static final long REMINDER_DELAY_NS = 3_000_000_000L;
+
     private final LogStore store;
     private @Nullable Thread thread;
     private volatile boolean isStopped;
+    private volatile boolean isMaintained;
 
     private StandaloneLogRunner(LogStore store) {
         this.store = store;
     }
 
     public static Log openStandalone(Path dir, LogConfig config, LogStoreConfig storeConfig, boolean isShared) {
+        return openStandalone(openStore(dir, config, storeConfig), config, isShared);
+    }
+
+    /** Opens a log with one writer, and warns if its settings need maintenance that the caller does not run. */
+    public static Log openWithReminder(Path dir, LogConfig config) {
+        return open(openStore(dir, config, LogStoreConfig.defaults()), config, false, (own, log) -> {
+            if (needsMaintenance(log.config())) {
+                own.start(() -> own.remind(dir));
+            }
+        });
+    }
+
+    /** The default retention does not count, because the caller has not asked for it. */
+    private static boolean needsMaintenance(LogConfig config) {
+        final boolean hasAgeLimit = !config.retentionAge().equals(LogConfig.FOREVER)
+                && !config.retentionAge().equals(LogConfig.defaults().retentionAge());
+        return config.flushRecords() != LogConfig.UNLIMITED
+                || !config.flushInterval().equals(LogConfig.FOREVER)
+                || config.cleanupPolicy().compacts()
+                || (config.cleanupPolicy().deletes()
+                        && (hasAgeLimit || config.retentionBytes() != LogConfig.UNLIMITED));
+    }
+
+    private void remind(Path dir) {
+        final long deadlineNs = SystemNanoClock.INSTANCE.nanoTime() + REMINDER_DELAY_NS;
+        while (!isStopped && !isMaintained && SystemNanoClock.INSTANCE.nanoTime() - deadlineNs < 0) {
+            LockSupport.parkNanos(PARK_MAX_NS);
+        }
+        if (!isMaintained) {
+            System.getLogger(Log.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "Log.open(dir, config) runs no maintenance and maintain() has not been called, so flush,"
+                                    + " retention and compaction settings have no effect: directory=" + dir
+                                    + "; use Log.openShared, or Log.openSingleWriter and call maintain() regularly");
+        }
+    }
+
+    private static LogStore openStore(Path dir, LogConfig config, LogStoreConfig storeConfig) {
         Objects.requireNonNull(dir, "dir");
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(storeConfig, "storeConfig");
         DirectoryLayout.requireStandalone(new SystemFileSystem(), dir, STANDALONE);
-        return openStandalone(LogStore.open(dir, storeConfig), config, isShared);
+        return LogStore.open(dir, storeConfig);
     }
 
     public static Log openStandalone(LogStore store, LogConfig config, boolean isShared) {
+        return open(store, config, isShared, (own, log) -> {
+            if (isShared) {
+                own.start(() -> own.run(log));
+            }
+        });
+    }
+
+    private static Log open(
+            LogStore store, LogConfig config, boolean isShared, BiConsumer<StandaloneLogRunner, Log> starter) {
         try {
             final UUID id =
                     store.topicIdOf(STANDALONE).orElseGet(() -> Internals.get().assignTopicId(store, STANDALONE));
             final Log log = Internals.get().openLog(store, STANDALONE, id, config, isShared);
             final StandaloneLogRunner own = new StandaloneLogRunner(store);
             Internals.get().setRunner(log, own);
-            if (isShared) {
-                own.start(log);
-            }
+            starter.accept(own, log);
             return log;
         } catch (final RuntimeException | Error e) {
             try {
@@ -67,8 +118,8 @@ public final class StandaloneLogRunner implements LogRunner {
         }
     }
 
-    private void start(Log log) {
-        final Thread started = Executors.defaultThreadFactory().newThread(() -> run(log));
+    private void start(Runnable task) {
+        final Thread started = Executors.defaultThreadFactory().newThread(task);
         started.setName("tidemark-log-maintenance");
         started.setDaemon(true);
         thread = started;
@@ -98,6 +149,7 @@ public final class StandaloneLogRunner implements LogRunner {
 
     @Override
     public int maintain() {
+        isMaintained = true;
         return store.maintain();
     }
 

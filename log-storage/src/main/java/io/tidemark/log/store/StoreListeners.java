@@ -4,6 +4,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.core.StoreCallbacks;
 import java.io.IOException;
 import java.util.List;
@@ -15,11 +16,14 @@ public final class StoreListeners implements StoreCallbacks {
     private final OpenLogs logs;
     private final StoreMetadata storeMetadata;
     private final OpenWriters writers;
+    private final SizeLimit sizeLimit;
     private final Consumer<Log> compaction;
     private volatile Consumer<Log> ownerWorkListener = log -> {};
     private volatile BiPredicate<Log, CorruptLogException> corruptionListener = (log, corruption) -> true;
 
-    public StoreListeners(OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction) {
+    public StoreListeners(
+            OpenLogs logs, StoreMetadata storeMetadata, OpenWriters writers, Consumer<Log> compaction, long bytesMax) {
+        this.sizeLimit = new SizeLimit(bytesMax, logs::all);
         this.logs = logs;
         this.storeMetadata = storeMetadata;
         this.writers = writers;
@@ -80,6 +84,12 @@ public final class StoreListeners implements StoreCallbacks {
         logs.remove(log);
         writers.closed(log);
         storeMetadata.logClosed(log);
+        sizeLimit.invalidate();
+    }
+
+    @Override
+    public SizeLimit sizeLimit() {
+        return sizeLimit;
     }
 
     @Override

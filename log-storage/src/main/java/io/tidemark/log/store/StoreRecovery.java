@@ -78,7 +78,7 @@ public final class StoreRecovery {
                     .orElseThrow(() -> new StorageException("log directory has no topic id: log=" + partition
                             + "; its partition.metadata is missing, corrupt or of a later version:"
                             + " restore it, or move the directory away"));
-            log = store.openLog(partition, topicId, config);
+            log = store.openReplica(partition, topicId, config, () -> Log.NO_OFFSET);
             log.close();
         } catch (final StorageException e) {
             reportFailed(partition, e);

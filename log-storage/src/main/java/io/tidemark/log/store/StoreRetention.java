@@ -1,10 +1,13 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.LogMaintenance;
 import io.tidemark.log.core.LogStartChange;
+import io.tidemark.log.core.SizeLimit;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.retention.LogFacts;
@@ -13,6 +16,7 @@ import io.tidemark.log.retention.RetentionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import org.agrona.collections.LongArrayList;
 
 /**
@@ -20,11 +24,19 @@ import org.agrona.collections.LongArrayList;
  * deletes first. Maintenance thread only.
  */
 public final class StoreRetention {
+    private static final long RECOUNT_INTERVAL_MS = 1_000;
+    private static final long WARNING_INTERVAL_MS = 600_000;
+
     private final OffsetCheckpoints offsets;
+    private final SizeLimit sizeLimit;
+    private final CompactionRound round = new CompactionRound();
     private final ScheduledDeletions scheduled;
     private final long intervalMs;
     private final long bytesMax;
     private long lastMs;
+    private boolean isRejecting;
+    private long recountAtMs = Long.MIN_VALUE;
+    private long nextWarningMs = Long.MIN_VALUE;
     /** Reused between checks to avoid allocation. */
     private final List<Log> logs = new ArrayList<>();
 
@@ -32,7 +44,8 @@ public final class StoreRetention {
     private final List<LogFacts> facts = new ArrayList<>();
     private final List<RetentionDecision> decisions = new ArrayList<>();
 
-    public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, long nowMs) {
+    public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, SizeLimit sizeLimit, long nowMs) {
+        this.sizeLimit = sizeLimit;
         this.offsets = offsets;
         this.scheduled = new ScheduledDeletions(offsets);
         this.intervalMs = config.retentionInterval().toMillis();
@@ -42,19 +55,87 @@ public final class StoreRetention {
 
     public int run(List<Log> open, List<Log> changed, long nowMs) throws IOException {
         final int work = scheduled.run(changed, nowMs);
-        if (nowMs - lastMs < intervalMs) {
+        final boolean isCompacted = round.pollEnd(nowMs);
+        isRejecting = pollRejection(nowMs);
+        if (!isRejecting && !isCompacted && nowMs - lastMs < intervalMs) {
             return work;
         }
         lastMs = nowMs;
         try {
             decide(open, nowMs);
-            return work + act(RetentionPolicy.capped(facts, decisions, bytesMax), nowMs);
+            return work + act(bytesMax == LogConfig.UNLIMITED ? decisions : capped(isCompacted, nowMs), nowMs);
         } finally {
             logs.clear();
             truncations.clear();
             facts.clear();
             decisions.clear();
         }
+    }
+
+    /** Returns whether the size limit has rejected an append, which a compaction may be able to make room for. */
+    private boolean pollRejection(long nowMs) {
+        if (nowMs < recountAtMs) {
+            return false;
+        }
+        recountAtMs = nowMs + RECOUNT_INTERVAL_MS;
+        sizeLimit.invalidate();
+        return sizeLimit.pollRejection();
+    }
+
+    /** Applies the size limit. It compacts first, and deletes nothing for bytes that compaction has yet to examine. */
+    private List<RetentionDecision> capped(boolean isCompacted, long nowMs) {
+        final boolean isFull = remainingBytes(decisions) > bytesMax || isRejecting;
+        if (isFull && !isCompacted && round.begin(logs, bytesMax, nowMs)) {
+            return decisions;
+        }
+        long compactable = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            compactable += LogMaintenance.of(logs.get(i))
+                    .cleaner()
+                    .compactableBytes(facts.get(i), decisions.get(i).dropped(), nowMs);
+        }
+        final long allowed = bytesMax + Math.min(compactable, Long.MAX_VALUE - bytesMax);
+        final List<RetentionDecision> capped = RetentionPolicy.capped(facts, decisions, allowed);
+        announce(capped, allowed, nowMs);
+        return capped;
+    }
+
+    private long remainingBytes(List<RetentionDecision> decided) {
+        long bytes = 0;
+        for (int i = 0; i < facts.size(); i++) {
+            for (int j = decided.get(i).dropped(); j < facts.get(i).segmentCount(); j++) {
+                bytes += facts.get(i).sizeBytes(j);
+            }
+        }
+        return bytes;
+    }
+
+    private void announce(List<RetentionDecision> capped, long allowedBytes, long nowMs) {
+        final StringJoiner deleted = new StringJoiner(", ");
+        long keptBytes = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            if (newStart(i, capped) > newStart(i, decisions)) {
+                deleted.add(logs.get(i).partition() + "[" + newStart(i, decisions) + ", " + newStart(i, capped) + ")");
+            }
+            keptBytes += logs.get(i).config().cleanupPolicy().deletes()
+                    ? 0
+                    : logs.get(i).sizeBytes();
+        }
+        if (deleted.length() > 0) {
+            warn("the size limit deletes records that their retention would keep: data.bytes.max=" + bytesMax
+                    + ", offsets=" + deleted
+                    + "; raise the limit, or set cleanup.policy=none to reject writes instead");
+        }
+        if ((keptBytes > allowedBytes || isRejecting) && nowMs >= nextWarningMs) {
+            nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+            warn("records that may not be deleted fill the size limit, so logs with cleanup.policy=none reject writes:"
+                    + " data.bytes.max=" + bytesMax + ", undeletableBytes=" + keptBytes
+                    + "; delete records or raise the limit");
+        }
+    }
+
+    private static void warn(String message) {
+        System.getLogger(LogStore.class.getName()).log(System.Logger.Level.WARNING, message);
     }
 
     private void decide(List<Log> open, long nowMs) {

@@ -18,12 +18,14 @@ final class PartitionCheck {
     private static final String RECOVERED = "tidemark.recovered";
     private static final String REPLICA = "tidemark.replica";
     private static final String CLEANER = "tidemark.cleaner";
+    private static final String GAPS = "tidemark.gaps";
+    private static final String SETTINGS = "tidemark.settings";
     private static final String FAILED = "tidemark.failed";
     private static final String MISSING = "tidemark.missing";
     private static final Pattern KNOWN =
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
-                    + "|tidemark\\.(recovered|failed|missing|replica|cleaner)");
+                    + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations|imported)");
     private static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -54,7 +56,7 @@ final class PartitionCheck {
         this.directory = directory;
         this.stop = stop;
         this.gapsAllowed = gapsAllowed;
-        this.isCompacted = Files.exists(directory.resolve(CLEANER));
+        this.isCompacted = Files.exists(directory.resolve(CLEANER)) || Files.exists(directory.resolve(GAPS));
         this.records = records;
         this.findings = findings;
         this.epochs = new EpochCheck(directory, findings);
@@ -128,6 +130,8 @@ final class PartitionCheck {
                 checkSealed(entry, "replica metadata", "the next start rewrites it");
             } else if (name.equals(CLEANER)) {
                 checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
+            } else if (name.equals(SETTINGS)) {
+                checkSealed(entry, "settings file", "nothing is deleted until an open sets the policy and retention");
             } else if (name.endsWith(".merge")) {
                 checkSealed(entry, "merge marker", Finding.FETCH);
             } else if (name.equals(FAILED)) {

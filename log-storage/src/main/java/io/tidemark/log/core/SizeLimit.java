@@ -1,0 +1,82 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.CleanupPolicy;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.SizeLimitException;
+import io.tidemark.log.TopicPartition;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Admits appends to the logs that are never cleaned up, while the logs that retention may not delete fit the store's
+ * size limit. Appends add to a counter, which is recomputed after anything else has changed a size. Thread-safe.
+ */
+public final class SizeLimit {
+    /** Segments for each such log in a full store. Only whole segments free space. */
+    private static final int SEGMENTS = 8;
+
+    private final long bytesMax;
+    private final Supplier<List<Log>> logs;
+    private final AtomicLong keptBytes = new AtomicLong();
+    private final AtomicBoolean hasRejected = new AtomicBoolean();
+    private volatile boolean isStale = true;
+    private volatile long segmentBytesMax = Long.MAX_VALUE;
+
+    public SizeLimit(long bytesMax, Supplier<List<Log>> logs) {
+        this.bytesMax = bytesMax;
+        this.logs = logs;
+    }
+
+    boolean appliesTo(LogConfig config) {
+        return bytesMax != LogConfig.UNLIMITED && config.cleanupPolicy() == CleanupPolicy.NONE;
+    }
+
+    /** Counts a new batch, or throws if it does not fit. */
+    void take(TopicPartition partition, int length) {
+        if (isStale) {
+            recount();
+        }
+        if (keptBytes.addAndGet(length) > bytesMax) {
+            final long kept = keptBytes.addAndGet(-length);
+            hasRejected.set(true);
+            throw new SizeLimitException("the size limit is reached, and cleanup.policy=none deletes nothing: log="
+                    + partition + ", data.bytes.max=" + bytesMax + ", undeletableBytes=" + kept + ", batchBytes="
+                    + length + "; nothing of the batch was stored, delete records or raise the limit");
+        }
+    }
+
+    /** Returns the size at which such a log rolls, so that deleting a part of its records frees space. */
+    long segmentBytesMax() {
+        if (isStale) {
+            recount();
+        }
+        return segmentBytesMax;
+    }
+
+    private synchronized void recount() {
+        isStale = false;
+        long bytes = 0;
+        int limited = 0;
+        for (final Log log : logs.get()) {
+            if (!log.isFailed() && !log.config().cleanupPolicy().deletes()) {
+                bytes += log.sizeBytes();
+                limited += appliesTo(log.config()) ? 1 : 0;
+            }
+        }
+        keptBytes.set(bytes);
+        segmentBytesMax = Math.max(LogConfig.EXTENT_BYTES_MIN, bytesMax / SEGMENTS / Math.max(1, limited));
+    }
+
+    /** Call after a change of the open logs, their policies or their sizes. */
+    public void invalidate() {
+        isStale = true;
+    }
+
+    /** Returns whether an append was rejected since the last call. */
+    public boolean pollRejection() {
+        return hasRejected.getAndSet(false);
+    }
+}

@@ -1,0 +1,237 @@
+package io.tidemark.log.core;
+
+import io.tidemark.log.CleanupPolicy;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.recovery.CleanerCheckpoint;
+import io.tidemark.log.recovery.ReplicaMetadataFile;
+import io.tidemark.log.recovery.SettingsFile;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the settings that decide what a log deletes in its {@link SettingsFile}, and combines them with those that the
+ * application sets. Thread-safe; the flush lock guards the fields.
+ */
+public final class StoredSettings {
+    private static final long SCAN_OFFSETS = 10_000;
+    private static final long RETRY_MS = 1_000;
+    /** Replaces a corrupt file. The policy is left out, because it is unknown. */
+    private static final Map<String, String> KEEP_ALL = withoutPolicy(LogConfig.builder()
+            .retentionAge(LogConfig.FOREVER)
+            .tombstoneRetention(LogConfig.FOREVER)
+            .build());
+
+    private final Log log;
+    private final LogState state;
+    /** Null for a replica, whose settings are not stored. Has no policy while that is unknown. */
+    private @Nullable Map<String, String> values;
+
+    private boolean isUnwritten;
+    private volatile long retryAtMs = Long.MAX_VALUE;
+
+    StoredSettings(Log log, LogState state) {
+        this.log = log;
+        this.state = state;
+    }
+
+    private static Map<String, String> withoutPolicy(LogConfig config) {
+        final Map<String, String> texts = SettingsFile.valuesOf(config);
+        texts.remove(SettingsFile.POLICY);
+        return texts;
+    }
+
+    /**
+     * Applies the stored settings, before maintenance can see the log.
+     *
+     * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
+     */
+    public void open(boolean mayDefer) throws IOException {
+        synchronized (state.flushLock()) {
+            final LogConfig given = state.config();
+            final boolean hasFile = has(SettingsFile.FILE_NAME);
+            final Map<String, String> stored = SettingsFile.read(state.files().fileSystem(), directory());
+            final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
+            final Map<String, String> next = merged(base, given);
+            apply(given, next);
+            if (!next.containsKey(SettingsFile.POLICY)) {
+                warn(
+                        "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
+                        "; open it once with LogConfig.Builder.cleanupPolicy");
+            }
+            if (stored != null) {
+                reportChanges(stored, next);
+            }
+            // A corrupt file and a broker's directory stay as they are until the application sets something.
+            final boolean isNothingSet = given.explicitSettings().isEmpty();
+            isUnwritten = !next.equals(stored) && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME)));
+            if (!(mayDefer && isNothingSet && log.logEndOffset() == 0)) {
+                writeOrRetry();
+            }
+        }
+    }
+
+    private Map<String, String> corrupt() {
+        warn(
+                "the stored settings of the log are corrupt",
+                ", file=" + SettingsFile.FILE_NAME + "; retention is unlimited until you set it again");
+        return KEEP_ALL;
+    }
+
+    /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
+    private Map<String, String> adopted(LogConfig given) {
+        if ((log.logEndOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
+                || given.explicitSettings().contains(SettingsFile.POLICY)) {
+            return SettingsFile.valuesOf(given);
+        }
+        if (has(CleanerCheckpoint.FILE_NAME) || has(ReplicaMetadataFile.FILE_NAME) || mayHaveGaps()) {
+            return withoutPolicy(given);
+        }
+        if (given.explicitSettings().isEmpty()) {
+            warn(
+                    "the log has no stored settings, so the defaults apply",
+                    ", retentionAge=" + given.retentionAge() + "; set retentionAge to keep records for longer");
+        }
+        return SettingsFile.valuesOf(given);
+    }
+
+    /** Reads the batch headers up to the first offset that has no record. */
+    private boolean mayHaveGaps() {
+        final long[] next = {log.logStartOffset()};
+        final boolean[] hasGap = {false};
+        try {
+            while (!hasGap[0] && next[0] < log.logEndOffset()) {
+                final long from = next[0];
+                log.forEachBatch(from, from + Math.min(SCAN_OFFSETS, log.logEndOffset() - from), batch -> {
+                    hasGap[0] |= batch.baseOffset() > next[0]
+                            || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
+                    next[0] = batch.nextOffset();
+                });
+                hasGap[0] |= next[0] == from;
+            }
+            return hasGap[0];
+        } catch (final StorageException unreadable) {
+            // A read of that batch reports the cause.
+            return true;
+        }
+    }
+
+    /** Changes the settings of the open log. */
+    void reconfigure(LogConfig given) {
+        // Set before the log is published, and never null afterwards.
+        if (values == null) {
+            state.reconfigure(given);
+            return;
+        }
+        synchronized (state.flushLock()) {
+            final Map<String, String> before = Objects.requireNonNull(values);
+            final Map<String, String> next = merged(before, given);
+            if (state.isClosed()) {
+                return;
+            }
+            apply(given, next);
+            if (!next.equals(before)) {
+                reportChanges(before, next);
+                isUnwritten = true;
+                try {
+                    writeOrRetry();
+                } catch (final IOException e) {
+                    throw state.fail("settings cannot be stored", e);
+                }
+            }
+        }
+    }
+
+    private static Map<String, String> merged(Map<String, String> base, LogConfig given) {
+        final Map<String, String> next = new LinkedHashMap<>(base);
+        SettingsFile.valuesOf(given).forEach((name, text) -> {
+            if (given.explicitSettings().contains(name)) {
+                next.put(name, text);
+            }
+        });
+        return next;
+    }
+
+    private void apply(LogConfig given, Map<String, String> next) {
+        final LogConfig.Builder builder = given.toBuilder().cleanupPolicy(CleanupPolicy.NONE);
+        try {
+            state.reconfigure(SettingsFile.apply(next, builder).build());
+        } catch (final IllegalArgumentException conflict) {
+            throw new IllegalArgumentException(
+                    "a setting conflicts with a stored one: directory=" + directory() + ", " + conflict.getMessage()
+                            + "; set both",
+                    conflict);
+        }
+        values = next;
+    }
+
+    /** A full disk must not prevent the shorter retention that frees it, so the write is repeated later. */
+    private void writeOrRetry() throws IOException {
+        final Map<String, String> current = values;
+        if (!isUnwritten || current == null) {
+            return;
+        }
+        try {
+            // The topic id first: a directory without it is not opened again.
+            state.directorySync().sync();
+            SettingsFile.write(state.files().fileSystem(), directory(), current);
+            isUnwritten = false;
+            retryAtMs = Long.MAX_VALUE;
+        } catch (final NoSpaceException | NoDescriptorException e) {
+            // Initializing a logger opens files.
+            if (retryAtMs == Long.MAX_VALUE && e instanceof NoSpaceException) {
+                warn(
+                        "the settings of the log apply, but the disk is too full to store them",
+                        "; set them at every open until there is space");
+            }
+            retryAtMs = state.storeClock().nowMs() + RETRY_MS;
+        }
+    }
+
+    /** Repeats a write that found no space. */
+    void maintain(long nowMs) throws IOException {
+        if (nowMs >= retryAtMs) {
+            synchronized (state.flushLock()) {
+                if (!state.isClosed()) {
+                    writeOrRetry();
+                }
+            }
+        }
+    }
+
+    /** Writes the settings if that is still to be done. The caller holds the flush lock. */
+    void finish() throws IOException {
+        writeOrRetry();
+    }
+
+    private void reportChanges(Map<String, String> before, Map<String, String> next) {
+        final List<String> changes = next.keySet().stream()
+                .filter(name -> !Objects.equals(next.get(name), before.get(name)))
+                .map(name -> name + "=" + next.get(name) + " (was " + before.getOrDefault(name, "unknown") + ")")
+                .toList();
+        if (!changes.isEmpty()) {
+            warn("the stored settings of the log change", ", " + String.join(", ", changes));
+        }
+    }
+
+    private void warn(String what, String details) {
+        System.getLogger(Log.class.getName()).log(Level.WARNING, what + ": directory=" + directory() + details);
+    }
+
+    private boolean has(String fileName) {
+        return state.files().fileSystem().exists(directory().resolve(fileName));
+    }
+
+    private Path directory() {
+        return state.files().directory();
+    }
+}

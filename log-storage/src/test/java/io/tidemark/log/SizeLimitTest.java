@@ -1,0 +1,135 @@
+package io.tidemark.log;
+
+import static io.tidemark.log.CompactedLog.DATA;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.UUID;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+
+class SizeLimitTest {
+    private static final int LIMIT = 1 << 20;
+    private static final byte[] VALUE = new byte[1000];
+
+    private final CompactedLog table = new CompactedLog();
+
+    private Log openTable() {
+        table.storeConfig.bytesMax(LIMIT);
+        table.config.segmentBytes(4 * LIMIT).batchBytesMax(LIMIT);
+        return table.open(CompactedLog.memory(), DATA);
+    }
+
+    private Log open(String topic, LogConfig.Builder config) {
+        return table.store.openLog(new TopicPartition(topic, 0), new UUID(3, 4), config.build());
+    }
+
+    private Log openOrders() {
+        return open("orders", LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 16));
+    }
+
+    private static void append(Log log, int records, int keys, byte[] value) {
+        for (int i = 0; i < records; i++) {
+            log.append(("key" + i % keys).getBytes(StandardCharsets.UTF_8), value);
+        }
+    }
+
+    private static void fill(Log log) {
+        assertThrows(SizeLimitException.class, () -> append(log, 2000, 1, VALUE));
+    }
+
+    private void maintainForAWhile() {
+        for (int i = 0; i < 20; i++) {
+            table.time.pass(Duration.ofSeconds(1));
+            table.maintain();
+        }
+    }
+
+    @Test
+    void shouldCompactTheActiveSegmentInsteadOfDeleting() {
+        final Log prices = openTable();
+        final Log orders = openOrders();
+        append(orders, 300, 1, VALUE);
+        for (int round = 0; round < 3; round++) {
+            append(prices, 1500, 10, VALUE);
+            table.maintain();
+        }
+        maintainForAWhile();
+        assertEquals(0, orders.logStartOffset());
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
+    void shouldCompactValuesThatAFewTombstonesSupersede() {
+        final Log prices = openTable();
+        append(prices, 800, 800, VALUE);
+        prices.compact();
+        append(prices, 800, 800, null);
+        final Log orders = openOrders();
+        append(orders, 500, 1, VALUE);
+        maintainForAWhile();
+        assertEquals(0, orders.logStartOffset());
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
+    void shouldAnnounceADeletionThatCompactionCannotAvoid() {
+        append(openTable(), 700, 700, VALUE);
+        final Log orders = openOrders();
+        append(orders, 700, 1, VALUE);
+        try (Warnings warnings = new Warnings()) {
+            maintainForAWhile();
+            assertEquals(1, warnings.count("data.bytes.max=" + LIMIT, "orders-0[0, " + orders.logStartOffset() + ")"));
+        }
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
+    void shouldRejectAppendsUntilRecordsAreDeleted() {
+        openTable();
+        final Log events = open(
+                "events",
+                LogConfig.builder()
+                        .segmentBytes(4 * LIMIT)
+                        .cleanupPolicy(CleanupPolicy.NONE)
+                        .retentionBytes(0));
+        fill(events);
+        assertTrue(events.sizeBytes() <= LIMIT && events.sizeBytes() > LIMIT - 2 * VALUE.length);
+        table.time.pass(Duration.ofDays(30));
+        maintainForAWhile();
+        assertEquals(events.logEndOffset(), events.read(0, 2000).size());
+        fill(events);
+
+        events.deleteRecordsBefore(events.logEndOffset() / 2);
+        append(events, 300, 1, VALUE);
+    }
+
+    @Test
+    void shouldCompactToMakeRoomForARejectedAppend() {
+        append(openTable(), 900, 1, VALUE);
+        final Log events =
+                open("events", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
+        fill(events);
+        maintainForAWhile();
+        append(events, 700, 1, VALUE);
+    }
+
+    @Test
+    void shouldStoreWhatALeaderAccepted() {
+        openTable();
+        final Log leader =
+                open("leader", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
+        final Log follower =
+                open("follower", LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE));
+        fill(leader);
+        leader.forEachBatch(0, 5, batch -> {
+            final byte[] copy = new byte[batch.sizeInBytes()];
+            batch.buffer().getBytes(batch.index(), copy);
+            follower.appendReplicated(new UnsafeBuffer(copy), 0, copy.length, 0);
+        });
+        assertEquals(5, follower.logEndOffset());
+    }
+}

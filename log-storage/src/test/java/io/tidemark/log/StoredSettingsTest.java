@@ -1,0 +1,211 @@
+package io.tidemark.log;
+
+import static io.tidemark.log.CompactedLog.DATA;
+import static io.tidemark.log.CompactedLog.PARTITION;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.recovery.CleanerCheckpoint;
+import io.tidemark.log.recovery.SettingsFile;
+import io.tidemark.log.recovery.SmallFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StoredSettingsTest {
+    private static final UUID ID = new UUID(1, 2);
+    private static final Path FILE = DATA.resolve("table-0").resolve(SettingsFile.FILE_NAME);
+    private static final LogConfig ALL = LogConfig.builder()
+            .cleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE)
+            .retentionAge(LogConfig.FOREVER)
+            .retentionBytes(1L << 40)
+            .tombstoneRetention(Duration.ofDays(9))
+            .dirtyRatioMin(0.25)
+            .compactionLagMin(Duration.ofMillis(1500))
+            .compactionLagMax(Duration.ofHours(2))
+            .build();
+
+    private final FileSystem disk = CompactedLog.memory();
+    private final CompactedLog table = new CompactedLog();
+    private final Warnings warnings = new Warnings();
+
+    @AfterEach
+    void stopListening() {
+        warnings.close();
+    }
+
+    private Log reopen(LogConfig.Builder config) {
+        table.store.close();
+        table.store =
+                LogStore.open(DATA, table.storeConfig.build(), disk, table.time.epochClock(), table.time.nanoClock());
+        table.log =
+                table.store.openLog(PARTITION, ID, config.segmentBytes(1 << 20).build());
+        return table.log;
+    }
+
+    private long startAfterAMonth() {
+        table.maintain();
+        table.time.pass(Duration.ofDays(30));
+        table.maintain();
+        return table.log.logStartOffset();
+    }
+
+    @Test
+    void shouldKeepEachSettingThatAnOpenDoesNotSet(@TempDir Path directory) {
+        Log.openShared(directory, ALL).close();
+        try (Log log = Log.open(directory)) {
+            assertEquals(ALL, log.config());
+        }
+        assertEquals(0, warnings.count(directory.toString()));
+
+        final Duration week = LogConfig.defaults().retentionAge();
+        Log.openSingleWriter(directory, LogConfig.builder().retentionAge(week).build())
+                .close();
+        try (Log log = Log.open(directory)) {
+            assertEquals(ALL.toBuilder().retentionAge(week).build(), log.config());
+        }
+        assertEquals(1, warnings.count(directory.toString(), "retentionAge=PT168H (was unlimited)"));
+    }
+
+    @Test
+    void shouldTrackWhatWasSetWithoutChangingEquality() {
+        final LogConfig set =
+                LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE).build();
+        assertEquals(LogConfig.defaults(), set);
+        assertEquals(LogConfig.defaults().hashCode(), set.hashCode());
+        assertNotEquals(
+                set, set.toBuilder().compactionLagMax(Duration.ofDays(1)).build());
+        assertEquals(
+                Set.of("cleanupPolicy"),
+                set.toBuilder().segmentBytes(1 << 20).build().explicitSettings());
+        assertEquals(SettingsFile.valuesOf(ALL).keySet(), ALL.explicitSettings());
+    }
+
+    @Test
+    void shouldStoreAReconfigurationBeforeItReturns() {
+        table.open(disk, DATA);
+        table.store.reconfigure(PARTITION, LogConfig.builder().retentionBytes(5).build());
+        assertEquals(CleanupPolicy.COMPACT, table.log.config().cleanupPolicy());
+        table.store.abandon();
+        assertEquals(5, reopen(LogConfig.builder()).config().retentionBytes());
+        assertEquals(CleanupPolicy.COMPACT, table.log.config().cleanupPolicy());
+    }
+
+    @Test
+    void shouldNotChangeSettingsInRecovery() {
+        table.open(disk, DATA);
+        table.append("a=1");
+        table.store.abandon();
+        table.store =
+                LogStore.open(DATA, table.storeConfig.build(), disk, table.time.epochClock(), table.time.nanoClock());
+        assertEquals(0, table.store.recoverAll(ALL, Runnable::run, new RecoveryListener() {
+            @Override
+            public void recovered(TopicPartition log, RecoveryReport report, long end, int done, int total) {}
+
+            @Override
+            public void failed(TopicPartition log, StorageException cause, int done, int total) {}
+        }));
+        assertEquals(CleanupPolicy.COMPACT, reopen(LogConfig.builder()).config().cleanupPolicy());
+    }
+
+    @Test
+    void shouldRejectASettingThatConflictsWithAStoredOne() {
+        table.config.compactionLagMax(Duration.ofHours(1));
+        table.open(disk, DATA);
+        assertThrows(
+                IllegalArgumentException.class, () -> reopen(LogConfig.builder().compactionLagMin(Duration.ofDays(1))));
+        assertEquals(Duration.ZERO, reopen(LogConfig.builder()).config().compactionLagMin());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"checkpoint", "gaps", "replica"})
+    void shouldNotTrimADirectoryWithoutSettingsThatShowsASign(String sign) throws IOException {
+        table.open(disk, DATA);
+        table.append("a=1", "b=1", "b=2");
+        if (sign.equals("gaps")) {
+            table.log.compact();
+        } else if (sign.equals("replica")) {
+            table.store.saveReplicaMetadata(PARTITION, ID, "version=1\n");
+        }
+        table.close();
+        disk.delete(FILE);
+        if (!sign.equals("checkpoint")) {
+            disk.delete(FILE.resolveSibling(CleanerCheckpoint.FILE_NAME));
+        }
+
+        for (int open = 1; open <= 2; open++) {
+            reopen(LogConfig.builder());
+            assertEquals(0, startAfterAMonth());
+            assertEquals(open, warnings.count("policy of the log is unknown", "table-0"));
+        }
+        reopen(LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE));
+        assertEquals(3, startAfterAMonth());
+    }
+
+    @Test
+    void shouldAnnounceDefaultsForAnOlderDirectoryWithoutSigns() throws IOException {
+        table.config.cleanupPolicy(CleanupPolicy.DELETE);
+        table.open(disk, DATA);
+        table.append("a=1", "a=2");
+        table.close();
+        disk.delete(FILE);
+        reopen(LogConfig.builder());
+        assertEquals(1, warnings.count("the defaults apply", "table-0"));
+        assertEquals(2, startAfterAMonth());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "version=1\ncleanupPolicy=delete\ncrc32c=00000000\n"})
+    void shouldDeleteNothingWhenTheFileIsCorrupt(String content) throws IOException {
+        table.config.cleanupPolicy(CleanupPolicy.DELETE).retentionAge(LogConfig.FOREVER);
+        table.open(disk, DATA);
+        table.append("a=1");
+        SmallFile.replace(disk, FILE, content);
+
+        reopen(LogConfig.builder());
+        assertEquals(0, startAfterAMonth());
+        reopen(LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE));
+        assertEquals(0, startAfterAMonth());
+        assertEquals(2, warnings.count("corrupt", "table-0"));
+        assertEquals(LogConfig.FOREVER, reopen(LogConfig.builder()).config().retentionAge());
+        assertEquals(2, warnings.count("corrupt", "table-0"));
+    }
+
+    @Test
+    void shouldNeitherReadNorStoreTheSettingsOfAReplica() {
+        table.open(disk, DATA).close();
+        assertEquals(
+                LogConfig.defaults(),
+                table.store
+                        .openReplica(PARTITION, ID, LogConfig.defaults(), () -> 0)
+                        .config());
+        final TopicPartition other = new TopicPartition("other", 0);
+        table.store.openReplica(other, ID, ALL, () -> 0);
+        table.store.reconfigure(other, ALL.toBuilder().retentionBytes(1).build());
+        table.close();
+        assertFalse(disk.exists(DATA.resolve("other-0").resolve(SettingsFile.FILE_NAME)));
+    }
+
+    @Test
+    @SuppressWarnings("deprecation")
+    void shouldWarnOnlyIfNeededMaintenanceNeverRuns(@TempDir Path directory) {
+        final LogConfig flushing = LogConfig.builder().flushRecords(1).build();
+        Log.open(directory, LogConfig.defaults()).close();
+        try (Log log = Log.open(directory, flushing)) {
+            log.maintain();
+        }
+        assertEquals(0, warnings.count(directory.toString()));
+        Log.open(directory, flushing).close();
+        assertEquals(1, warnings.count(directory.toString(), "maintain() has not been called"));
+    }
+}
