@@ -141,13 +141,19 @@ final class SegmentIndexes {
         if (!segment.isSealed()) {
             return times().maxTimestamp();
         }
-        long known = sealedMaxTimestamp;
-        if (known == UNKNOWN) {
-            final SegmentSummary summary = directory.readSummary(segment);
-            known = summary == null ? times().maxTimestamp() : summary.maxTimestamp();
-            sealedMaxTimestamp = known;
+        final long known = sealedMaxTimestamp;
+        if (known != UNKNOWN) {
+            return known;
         }
-        return known;
+        final SegmentSummary summary = directory.readSummary(segment);
+        synchronized (segment) {
+            // A segment that was held meanwhile has lost its files, but has stored the value or kept its time index.
+            if (sealedMaxTimestamp == UNKNOWN) {
+                sealedMaxTimestamp =
+                        summary == null || segment.isHeld() ? times().maxTimestamp() : summary.maxTimestamp();
+            }
+            return sealedMaxTimestamp;
+        }
     }
 
     long memoryBytes() {
