@@ -2,11 +2,18 @@ package io.tidemark.log;
 
 import io.tidemark.log.core.LogRunner;
 import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.TailPosition;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.PositionsFile;
+import io.tidemark.log.recovery.SmallFile;
+import io.tidemark.log.recovery.TruncationHistory;
+import io.tidemark.log.segment.LogView;
 import io.tidemark.log.store.LogDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -28,6 +35,8 @@ public final class LogPositions {
     private final Path directory;
     private final PositionsFile file;
     private final Object lock = new Object();
+    /** The position of the latest tail of each name. Guarded by {@code lock}. */
+    private final Map<String, TailPosition> tails = new HashMap<>();
     /** After a failed write, a power failure may leave either the old file or the new one. */
     private boolean isUncertain;
 
@@ -36,6 +45,30 @@ public final class LogPositions {
         this.state = state;
         directory = state.files().directory().resolveSibling("");
         file = new PositionsFile(state.files().fileSystem(), directory);
+        state.markStandalone();
+        if (log.recoveryReport().scanned() || log.recoveryReport().lostOffsets() > 0) {
+            recordRecoveredEnd();
+        }
+    }
+
+    /** A reader in another process may have read records that a crash then lost, so recovery counts as a truncation. */
+    private void recordRecoveredEnd() {
+        final FileSystem fileSystem = state.files().fileSystem();
+        final Path logDirectory = state.files().directory();
+        try {
+            TruncationHistory.prepare(fileSystem, logDirectory, log.logEndOffset());
+            SmallFile.commit(fileSystem, logDirectory.resolve(TruncationHistory.FILE_NAME));
+        } catch (final NoSpaceException e) {
+            // The log must open on a full disk, so that records can be deleted.
+            System.getLogger(Log.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "no space to record the log end after a crash: directory=" + logDirectory
+                                    + ", logEndOffset=" + log.logEndOffset()
+                                    + "; restart read-only readers that are above this offset from it");
+        } catch (final IOException e) {
+            throw state.fail("log end cannot be recorded after recovery", e);
+        }
     }
 
     /**
@@ -44,13 +77,15 @@ public final class LogPositions {
      *
      * @param name the reader's name; a log can have 10,000
      * @param offset the next offset to read, such as {@link LogTail#position()}
-     * @throws OffsetOutOfRangeException if the offset is above the log end
+     * @throws OffsetOutOfRangeException if the offset is above the log end, or above a truncation that overtook the
+     *     latest {@linkplain #tail tail} of this name
      */
     public void commit(String name, long offset) {
         requireName(name);
         LogState.requireOffset(offset);
         synchronized (lock) {
             final Map<String, Long> positions = read();
+            requireNotTruncated(name, offset);
             final long end = log.logEndOffset();
             if (offset > end) {
                 throw new OffsetOutOfRangeException(log.partition().toString(), offset, log.logStartOffset(), end);
@@ -61,6 +96,19 @@ public final class LogPositions {
             }
             log.flush(offset);
             write(positions);
+        }
+    }
+
+    /** Rejects the offsets of a truncated tail, until it is replaced, or closed after the truncation was reported. */
+    private void requireNotTruncated(String name, long offset) {
+        final TailPosition tail = tails.get(name);
+        if (tail == null || (tail.isClosed() && tail.isReported())) {
+            return;
+        }
+        final long truncatedTo = tail.truncatedTo(state.truncationHistory());
+        if (offset > truncatedTo) {
+            tail.markReported();
+            throw state.truncated(offset, truncatedTo);
         }
     }
 
@@ -80,10 +128,22 @@ public final class LogPositions {
 
     /**
      * Opens a tail at a stored position, or at the log start if there is none. The tail commits nothing itself. It
-     * throws {@link OffsetOutOfRangeException} if unread records were deleted.
+     * throws {@link OffsetOutOfRangeException} if unread records were deleted, or records that it has read were
+     * truncated.
      */
     public LogTail tail(String name) {
-        return log.tail(committed(name).orElseGet(log::logStartOffset));
+        synchronized (lock) {
+            final OptionalLong committed = committed(name);
+            final LogView view = state.view();
+            // A truncation may be waiting for the lock to lower the stored position.
+            final long offset = Math.min(committed.orElse(view.startOffset()), view.endOffset());
+            final TailPosition position = new TailPosition(offset, view.generation());
+            if (tails.size() >= NAMES_MAX) {
+                tails.values().removeIf(TailPosition::isClosed);
+            }
+            tails.put(name, position);
+            return new LogTail(log, state, position);
+        }
     }
 
     /** Durably removes a position, and returns whether it existed. */

@@ -3,6 +3,7 @@ package io.tidemark.log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A copy of a record. Immutable and thread-safe provided that its arrays are not modified. */
@@ -42,6 +43,9 @@ public final class LogRecord {
         }
     }
 
+    /** An estimate of the heap that an array and its share of the record take beside the content. */
+    private static final int OBJECT_BYTES = 48;
+
     private final long offset;
     private final long timestampMs;
     private final byte @Nullable [] key;
@@ -69,6 +73,34 @@ public final class LogRecord {
                 cursor.keyLength() < 0 ? null : cursor.key(),
                 cursor.valueLength() < 0 ? null : cursor.value(),
                 headersOf(cursor));
+    }
+
+    /**
+     * Collects records until there are enough, the source returns null, or they fill a quarter of the heap. A few
+     * compressed batches can expand beyond any heap.
+     */
+    static List<LogRecord> collect(int recordsMax, Supplier<@Nullable LogRecord> source) {
+        if (recordsMax < 0) {
+            throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 0");
+        }
+        final List<LogRecord> found = new ArrayList<>();
+        long bytesLeft = Runtime.getRuntime().maxMemory() / 4;
+        while (found.size() < recordsMax && bytesLeft > 0) {
+            final LogRecord record = source.get();
+            if (record == null) {
+                break;
+            }
+            found.add(record);
+            bytesLeft -= heapBytes(record.key) + heapBytes(record.value);
+            for (final Header header : record.headers) {
+                bytesLeft -= OBJECT_BYTES + header.key.length() + heapBytes(header.value);
+            }
+        }
+        return found;
+    }
+
+    private static long heapBytes(byte @Nullable [] bytes) {
+        return OBJECT_BYTES + (bytes == null ? 0L : bytes.length);
     }
 
     private static List<Header> headersOf(RecordCursor cursor) {

@@ -1,9 +1,11 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.LogReader;
 import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.TailPosition;
+import io.tidemark.log.recovery.TruncationHistory;
 import io.tidemark.log.segment.LogView;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -11,17 +13,21 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Reads a log sequentially and blocks at its end. Records are returned as copies or passed to a handler in place, as
- * soon as they are appended, whether or not they are flushed. No lease is held while waiting or between calls, so an
- * idle tail does not pin deleted segments. Not thread-safe, but may run concurrently with appends and other tails.
+ * soon as they are appended or, with {@link #flushedOnly()}, flushed. No lease is held while waiting or between calls,
+ * so an idle tail does not pin deleted segments. Not thread-safe, but may run concurrently with appends and other
+ * tails.
+ *
+ * <p>A call that throws leaves the position at the first record that was not delivered. After a truncation below the
+ * position, every read throws {@link OffsetOutOfRangeException}, even if the log has grown back.
  *
  * <p>Control batches and the records of aborted Kafka transactions are skipped. Records of a transaction that has no
  * marker in the log are returned.
  */
 public final class LogTail implements AutoCloseable {
-    private static final int READ_BYTES = 1 << 20;
-
     private final Log log;
     private final LogState state;
+    private final LogReader reader;
+    private final TailPosition position;
     private final LogSlice slice = new LogSlice();
     private final RecordBatch batch = new RecordBatch();
     private int openedAt;
@@ -29,22 +35,42 @@ public final class LogTail implements AutoCloseable {
     private int sliceEnd;
     private RecordCursor cursor;
     private boolean hasCursor;
-    private long position;
-    private long readGeneration;
     private long readEnd;
-    private boolean closed;
+    private boolean isFlushedOnly;
 
     LogTail(Log log, LogState state, long fromOffset) {
+        this(log, state, new TailPosition(fromOffset, state.view().generation()));
+    }
+
+    LogTail(Log log, LogState state, TailPosition position) {
         this.log = log;
         this.state = state;
-        this.position = fromOffset;
+        this.reader = new LogReader(state);
+        this.position = position;
         this.cursor = new RecordCursor();
         state.signal().opened();
     }
 
-    /** Returns the next offset to read. */
+    /**
+     * Limits this tail to records that survive a power failure. It waits until any thread or maintenance flushes them.
+     * Records that were recovered after a crash are flushed by this call, because they may have been flushed before.
+     *
+     * @return this tail
+     * @throws StorageException if that flush fails
+     */
+    public LogTail flushedOnly() {
+        isFlushedOnly = true;
+        startAgain();
+        if (state.flushedOffset() < state.recoveredEnd()) {
+            log.flush();
+        }
+        return this;
+    }
+
+    /** Returns the next offset to read. After a truncation below it, that is the log end which the truncation left. */
     public long position() {
-        return position;
+        final TruncationHistory history = state.truncationHistory();
+        return Math.min(position.offset(), history.lowestEndSince(position.generation()));
     }
 
     /**
@@ -66,37 +92,35 @@ public final class LogTail implements AutoCloseable {
         }
     }
 
-    LogRecord take() {
+    private LogRecord take() {
+        boolean isCopied = false;
         try {
             final LogRecord record = LogRecord.copyOf(cursor);
-            position = record.offset() + 1;
+            position.set(record.offset() + 1);
+            isCopied = true;
             return record;
         } catch (final InternalError e) {
             throw unreadable(e);
+        } finally {
+            if (!isCopied) {
+                startAgain();
+            }
         }
     }
 
     private StorageException unreadable(InternalError cause) {
-        startAgain();
-        return state.unreadable("offset=" + position, cause);
+        return state.unreadable("offset=" + position.offset(), cause);
     }
 
     /** Copies the available records without waiting. */
     List<LogRecord> take(int recordsMax) {
-        if (recordsMax < 0) {
-            throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 0");
-        }
-        final List<LogRecord> found = new ArrayList<>();
-        while (found.size() < recordsMax && advance()) {
-            found.add(take());
-        }
-        return found;
+        return LogRecord.collect(recordsMax, () -> advance() ? take() : null);
     }
 
     /**
      * Passes the available records to a handler, waiting for the first if necessary.
      *
-     * @param handler called by the caller's thread; when it throws, the record is consumed
+     * @param handler called by the caller's thread; when it throws, the next call delivers that record again
      * @param recordsMax maximum number of records, 1 or more
      * @param timeout longest wait for the first; zero does not wait
      * @return the number of records handed out, 0 on timeout
@@ -113,15 +137,30 @@ public final class LogTail implements AutoCloseable {
         int count = 0;
         try {
             while (count < recordsMax && (count == 0 ? await(timeout) : advance())) {
-                position = cursor.offset() + 1;
+                deliver(handler);
                 count++;
-                handler.onRecord(cursor);
             }
             return count;
         } catch (final InternalError e) {
             throw unreadable(e);
         } finally {
             slice.rest();
+        }
+    }
+
+    private void deliver(RecordHandler handler) {
+        final long offset = cursor.offset();
+        boolean isDelivered = false;
+        try {
+            // Set first, so that a handler can commit the position after its record.
+            position.set(offset + 1);
+            handler.onRecord(cursor);
+            isDelivered = true;
+        } finally {
+            if (!isDelivered) {
+                position.set(offset);
+                startAgain();
+            }
         }
     }
 
@@ -144,13 +183,17 @@ public final class LogTail implements AutoCloseable {
 
     /** Whether the log has changed or closed since the last read. */
     private boolean hasChanged() {
-        return state.view().endOffset() != readEnd || isOutdated();
+        return visibleEnd() != readEnd || isOutdated();
+    }
+
+    private long visibleEnd() {
+        return isFlushedOnly ? state.flushedOffset() : state.view().endOffset();
     }
 
     /** Whether the last read may no longer be part of the log. */
     private boolean isOutdated() {
         final LogView view = state.view();
-        return state.isClosed() || view.generation() != readGeneration || view.startOffset() > position;
+        return state.isClosed() || view.generation() != position.generation() || view.startOffset() > position.offset();
     }
 
     /**
@@ -158,35 +201,43 @@ public final class LogTail implements AutoCloseable {
      *
      * @return false when there is none yet
      */
-    boolean advance() {
-        if (closed) {
+    private boolean advance() {
+        if (position.isClosed()) {
             throw new IllegalStateException("tail is closed: log=" + state.partition() + "; open another one");
         }
         if (sliceEnd > 0 && !slice.isOpen() && (isOutdated() || !slice.resume())) {
             startAgain();
         }
+        boolean isFound = false;
         try {
-            while (true) {
-                while (hasCursor && cursor.next()) {
-                    if (cursor.offset() >= position) {
-                        return true;
-                    }
-                }
-                hasCursor = false;
-                if (batchAt < sliceEnd) {
-                    openBatch();
-                } else if (!readOn()) {
-                    return false;
-                }
-            }
+            isFound = findNext();
+            return isFound;
         } catch (final MissingCodecException e) {
-            startAgain();
             throw e;
         } catch (final InvalidBatchException e) {
-            startAgain();
             throw slice.errorAt(openedAt, e);
         } catch (final InternalError e) {
             throw unreadable(e);
+        } finally {
+            if (!isFound) {
+                startAgain();
+            }
+        }
+    }
+
+    private boolean findNext() {
+        while (true) {
+            while (hasCursor && cursor.next()) {
+                if (cursor.offset() >= position.offset()) {
+                    return true;
+                }
+            }
+            hasCursor = false;
+            if (batchAt < sliceEnd) {
+                openBatch();
+            } else if (!readOn()) {
+                return false;
+            }
         }
     }
 
@@ -195,6 +246,7 @@ public final class LogTail implements AutoCloseable {
         hasCursor = false;
         batchAt = 0;
         sliceEnd = 0;
+        batch.trim();
     }
 
     private void openBatch() {
@@ -203,35 +255,23 @@ public final class LogTail implements AutoCloseable {
         batchAt += batch.sizeInBytes();
         // Checked first, because the control bit itself may be corrupt.
         batch.ensureValid();
-        if (batch.isControl() || (batch.isTransactional() && isAborted())) {
-            position = Math.max(position, batch.nextOffset());
+        if (batch.isControl() || (batch.isTransactional() && state.transactions().isAborted(log, state.view().generation(), batch))) {
+            position.raise(batch.nextOffset());
             return;
         }
         cursor = batch.records();
         hasCursor = true;
     }
 
-    private boolean isAborted() {
-        try {
-            return state.transactions().isAborted(log, state.view().generation(), batch);
-        } catch (final RuntimeException e) {
-            startAgain();
-            throw e;
-        }
-    }
-
     private boolean readOn() {
         if (sliceEnd > 0) {
             // A batch may end with offsets that no record has.
-            position = Math.max(position, slice.nextOffset());
+            position.raise(slice.nextOffset());
         }
-        sliceEnd = 0;
-        batchAt = 0;
+        startAgain();
         // Captured before the read, so that any later change is detected.
-        final LogView view = state.view();
-        readGeneration = view.generation();
-        readEnd = view.endOffset();
-        if (!log.read(position, READ_BYTES, Long.MAX_VALUE, slice)) {
+        readEnd = visibleEnd();
+        if (!reader.readAt(position, isFlushedOnly, slice)) {
             return false;
         }
         batchAt = slice.index();
@@ -242,8 +282,8 @@ public final class LogTail implements AutoCloseable {
     /** Releases this tail's resources. Idempotent. */
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        if (!position.isClosed()) {
+            position.close();
             hasCursor = false;
             slice.close();
             state.signal().closed();

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.recovery.PositionsFile;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.agrona.concurrent.NanoClock;
 
 /**
@@ -20,10 +23,12 @@ import org.agrona.concurrent.NanoClock;
  * permission, takes no lock, maps no file and keeps none open between calls. It stays usable when the writer stops,
  * crashes or restarts. Records are visible once appended, whether or not they are flushed. Thread-safe.
  *
- * <p>Methods throw {@link StorageException} if a read fails or the log is corrupt, deleted or replaced, and {@link
- * IllegalStateException} after {@link #close()}.
+ * <p>Methods throw {@link StorageException} if a read fails or the log is corrupt, incomplete, deleted or replaced, and
+ * {@link IllegalStateException} after {@link #close()}.
  */
 public final class ReadOnlyLog implements AutoCloseable {
+    private static final Pattern BOOKMARK = Pattern.compile("(\\d{1,19}):(\\d{1,18}):([0-9a-f-]{36}|)");
+
     private final Path directory;
     private final DirectoryReader reader;
     private final PositionsFile positions;
@@ -62,7 +67,8 @@ public final class ReadOnlyLog implements AutoCloseable {
     }
 
     /**
-     * Returns up to {@code recordsMax} records from an offset, without waiting.
+     * Returns up to {@code recordsMax} records from an offset, without waiting. It returns fewer once the copies
+     * fill a quarter of the heap.
      *
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
      */
@@ -75,7 +81,33 @@ public final class ReadOnlyLog implements AutoCloseable {
     /** Opens a reader that starts at the given offset and waits for new records. */
     public ReadOnlyTail tail(long fromOffset) {
         requireOpen();
-        return new ReadOnlyTail(this, reader, clock, fromOffset);
+        return new ReadOnlyTail(this, reader, clock, new TailPosition(fromOffset, reader.truncations().generation()));
+    }
+
+    /**
+     * Opens a reader at a {@linkplain ReadOnlyTail#bookmark() bookmark}. Unlike one opened at an offset, it reports a
+     * truncation or a loss of records that happened since the bookmark was taken.
+     *
+     * @throws IllegalArgumentException if the text is not a bookmark
+     * @throws StorageException if the log was deleted and created again since
+     */
+    public ReadOnlyTail resume(String bookmark) {
+        requireOpen();
+        final Matcher parts = BOOKMARK.matcher(Objects.requireNonNull(bookmark, "bookmark"));
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(String.format(
+                    "invalid bookmark: bookmark=%.100s; pass the result of ReadOnlyTail.bookmark()", bookmark));
+        }
+        if (!parts.group(3).isEmpty() && !parts.group(3).equals(reader.logId())) {
+            throw new StorageException("bookmark belongs to another log: directory=" + directory + ", bookmark="
+                    + bookmark + ", logId=" + reader.logId() + "; if the log was created again, read it from its start");
+        }
+        return new ReadOnlyTail(
+                this, reader, clock, new TailPosition(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))));
+    }
+
+    String bookmarkOf(TailPosition position) {
+        return position.offset() + ":" + position.generation() + ":" + reader.logId();
     }
 
     void requireOpen() {

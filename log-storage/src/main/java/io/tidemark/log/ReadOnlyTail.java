@@ -1,10 +1,12 @@
 package io.tidemark.log;
 
 import io.tidemark.log.core.LogState;
+import io.tidemark.log.core.TailPosition;
 import io.tidemark.log.core.TransactionMarkers;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.recovery.TruncationHistory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,31 +24,53 @@ import org.agrona.concurrent.UnsafeBuffer;
 public final class ReadOnlyTail implements AutoCloseable {
     private static final long PAUSE_MIN_NS = 1_000_000;
     private static final long REFRESH_NS = 20_000_000;
+    /** At the log end, one read in so many lists the directory, to find a segment that starts after a gap. */
+    private static final int READS_PER_LISTING = 100;
 
     private final ReadOnlyLog log;
     private final DirectoryReader reader;
     private final NanoClock clock;
+    private final TailPosition position;
     private final RecordBatch batch = new RecordBatch();
     private final TransactionMarkers transactions = new TransactionMarkers();
     private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
     private DirectBuffer batches = empty;
     private int batchAt;
+    private long limit;
     private RecordCursor cursor = new RecordCursor();
     private boolean hasCursor;
     private long readNs;
-    private long position;
-    private boolean closed;
+    private long truncatedTo = Long.MAX_VALUE;
+    private int emptyReads;
+    private boolean isFlushedOnly;
 
-    ReadOnlyTail(ReadOnlyLog log, DirectoryReader reader, NanoClock clock, long fromOffset) {
+    ReadOnlyTail(ReadOnlyLog log, DirectoryReader reader, NanoClock clock, TailPosition position) {
         this.log = log;
         this.reader = reader;
         this.clock = clock;
-        position = fromOffset;
+        this.position = position;
     }
 
-    /** Returns the next offset to read. */
+    /**
+     * Limits this tail to records that survive a power failure. It learns of a flush from the writer's next checkpoint;
+     * see {@link LogStoreConfig#checkpointInterval()}.
+     *
+     * @return this tail
+     */
+    public ReadOnlyTail flushedOnly() {
+        isFlushedOnly = true;
+        discard();
+        return this;
+    }
+
+    /** Returns the next offset to read. Once a truncation below it was reported, that is the log end which it left. */
     public long position() {
-        return position;
+        return Math.min(position.offset(), truncatedTo);
+    }
+
+    /** Returns the position with the log's identity, as a text to store and pass to {@link ReadOnlyLog#resume}. */
+    public String bookmark() {
+        return log.bookmarkOf(position);
     }
 
     /**
@@ -55,7 +79,21 @@ public final class ReadOnlyTail implements AutoCloseable {
      * @throws InterruptedException if the caller is interrupted while it waits
      */
     public Optional<LogRecord> next(Duration timeout) throws InterruptedException {
-        return await(timeout) ? Optional.of(LogRecord.copyOf(cursor)) : Optional.empty();
+        return await(timeout) ? Optional.of(take()) : Optional.empty();
+    }
+
+    private LogRecord take() {
+        boolean isCopied = false;
+        try {
+            final LogRecord record = LogRecord.copyOf(cursor);
+            position.set(record.offset() + 1);
+            isCopied = true;
+            return record;
+        } finally {
+            if (!isCopied) {
+                discard();
+            }
+        }
     }
 
     /**
@@ -71,21 +109,30 @@ public final class ReadOnlyTail implements AutoCloseable {
         }
         int count = 0;
         while (count < recordsMax && (count == 0 ? await(timeout) : advance())) {
+            deliver(handler);
             count++;
-            handler.onRecord(cursor);
         }
         return count;
     }
 
+    private void deliver(RecordHandler handler) {
+        final long offset = cursor.offset();
+        boolean isDelivered = false;
+        try {
+            // Set first, so that a handler can store the position after its record.
+            position.set(offset + 1);
+            handler.onRecord(cursor);
+            isDelivered = true;
+        } finally {
+            if (!isDelivered) {
+                position.set(offset);
+                discard();
+            }
+        }
+    }
+
     List<LogRecord> take(int recordsMax) {
-        if (recordsMax < 0) {
-            throw new IllegalArgumentException("recordsMax=" + recordsMax + " is below 0");
-        }
-        final List<LogRecord> found = new ArrayList<>();
-        while (found.size() < recordsMax && advance()) {
-            found.add(LogRecord.copyOf(cursor));
-        }
-        return found;
+        return LogRecord.collect(recordsMax, () -> advance() ? take() : null);
     }
 
     private boolean await(Duration timeout) throws InterruptedException {
@@ -104,19 +151,18 @@ public final class ReadOnlyTail implements AutoCloseable {
         return true;
     }
 
-    /** Sets the cursor on the next record and the position after it. An error skips no records. */
+    /** Sets the cursor on the next record. An error skips no records. */
     private boolean advance() {
         log.requireOpen();
-        if (closed) {
+        if (position.isClosed()) {
             throw new IllegalStateException("tail is closed: directory=" + log + "; open another one");
         }
+        boolean isFound = false;
         try {
             boolean isRead = false;
             while (!nextBuffered()) {
-                batches = reader.read(position);
-                batchAt = 0;
                 isRead = true;
-                if (batches.capacity() == 0) {
+                if (!readOn()) {
                     return false;
                 }
             }
@@ -124,33 +170,76 @@ public final class ReadOnlyTail implements AutoCloseable {
                 // Taken after decompression, or a large batch would expire before its second record.
                 readNs = clock.nanoTime();
             }
+            isFound = true;
             return true;
-        } catch (final RuntimeException e) {
-            discard();
-            throw e instanceof InvalidBatchException invalid && !(e instanceof MissingCodecException)
-                    ? LogState.corrupt("directory=" + log + ", offset=" + position, invalid)
-                    : e;
+        } catch (final MissingCodecException e) {
+            throw e;
+        } catch (final InvalidBatchException e) {
+            throw LogState.corrupt("directory=" + log + ", offset=" + position.offset(), e);
+        } finally {
+            if (!isFound) {
+                discard();
+            }
         }
+    }
+
+    /** Reads the next batches, and again if a truncation may have removed or replaced them meanwhile. */
+    private boolean readOn() {
+        discard();
+        while (true) {
+            limit = isFlushedOnly ? reader.flushedOffset() : Long.MAX_VALUE;
+            try {
+                batches = reader.read(position.offset(), emptyReads != 0);
+            } catch (final OffsetOutOfRangeException | CorruptLogException e) {
+                if (isSameGeneration()) {
+                    throw e;
+                }
+                continue;
+            }
+            if (isSameGeneration()) {
+                emptyReads = batches.capacity() > 0 ? 0 : (emptyReads + 1) % READS_PER_LISTING;
+                return hasBatch();
+            }
+        }
+    }
+
+    /** The writer records a truncation before it reuses an offset, so this is checked after a read. */
+    private boolean isSameGeneration() {
+        final TruncationHistory history = reader.truncations();
+        if (history.generation() == position.generation()) {
+            return true;
+        }
+        if (!position.tryEnter(history.generation(), history)) {
+            truncatedTo = position.truncatedTo(history);
+            throw new OffsetOutOfRangeException(
+                    log.toString(), position.offset(), reader.startOffset(), reader.endOffset(), truncatedTo);
+        }
+        emptyReads = 0;
+        return false;
+    }
+
+    private boolean hasBatch() {
+        return batchAt < batches.capacity() && BatchDescriptor.lastOffset(batches, batchAt) < limit;
     }
 
     private boolean nextBuffered() {
         while (true) {
             while (hasCursor && cursor.next()) {
-                if (cursor.offset() >= position) {
-                    position = cursor.offset() + 1;
+                if (cursor.offset() >= position.offset()) {
                     return true;
                 }
             }
             if (batchAt > 0) {
-                position = Math.max(position, batch.nextOffset());
+                position.raise(batch.nextOffset());
             }
             hasCursor = false;
-            if (batchAt == batches.capacity()) {
+            if (!hasBatch()) {
                 return false;
             }
             batchAt +=
                     batch.wrap(batches, batchAt, batches.capacity() - batchAt).sizeInBytes();
-            if (!batch.isControl() && !(batch.isTransactional() && transactions.isAborted(this::scan, 0, batch))) {
+            if (!batch.isControl()
+                    && !(batch.isTransactional() && transactions.isAborted(this::scan, position.generation(), batch))) {
                 cursor = batch.records();
                 hasCursor = true;
             }
@@ -159,9 +248,9 @@ public final class ReadOnlyTail implements AutoCloseable {
 
     private boolean scan(long fromOffset, Predicate<RecordBatch> isLast) {
         final RecordBatch ahead = new RecordBatch();
-        for (DirectBuffer bytes = reader.read(fromOffset);
+        for (DirectBuffer bytes = reader.read(fromOffset, false);
                 bytes.capacity() > 0;
-                bytes = reader.read(ahead.nextOffset())) {
+                bytes = reader.read(ahead.nextOffset(), false)) {
             boolean isFound = false;
             for (int at = 0; at < bytes.capacity(); at += ahead.sizeInBytes()) {
                 isFound |= isLast.test(ahead.wrap(bytes, at, bytes.capacity() - at));
@@ -177,12 +266,13 @@ public final class ReadOnlyTail implements AutoCloseable {
         batches = empty;
         batchAt = 0;
         hasCursor = false;
+        batch.trim();
     }
 
     /** Closes this tail. Idempotent. */
     @Override
     public void close() {
-        closed = true;
+        position.close();
         discard();
     }
 }

@@ -272,6 +272,14 @@ public final class RecordBatch {
         return bytes;
     }
 
+    /** Releases the memory of a large decompressed batch. The cursor is invalid afterwards. */
+    void trim() {
+        if (decompressor != null && decompressor.buffer().capacity() > RETAINED_BYTES_MAX) {
+            decompressor.buffer().wrap(new byte[0]);
+            decompressor = null;
+        }
+    }
+
     private Decompressor decompressor() {
         Decompressor opener = decompressor;
         if (opener == null) {

@@ -57,6 +57,11 @@ record FormatLog(long start, long end, List<String> records) {
             return new FormatLog(noted, noted, List.of());
         }
         final long start = Math.max(noted, segments.get(0).base);
+        for (int i = 1; i < segments.size(); i++) {
+            // These logs are not imported, so no gap between segments is legal.
+            final long base = segments.get(i).base;
+            require(base <= Math.max(start, endOf(segments.get(i - 1))), "a segment is missing before " + base);
+        }
         return new FormatLog(start, end, recordsFrom(start, segments));
     }
 

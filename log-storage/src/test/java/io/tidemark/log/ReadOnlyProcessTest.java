@@ -121,7 +121,7 @@ class ReadOnlyProcessTest {
             return next;
         } catch (final OffsetOutOfRangeException e) {
             assertEquals(Workload.DELETE, workload, e::toString);
-            return Math.max(e.logStartOffset(), Math.min(next, e.logEndOffset()));
+            return Math.max(e.logStartOffset(), e.truncationOffset().orElse(Math.min(next, e.logEndOffset())));
         }
     }
 }

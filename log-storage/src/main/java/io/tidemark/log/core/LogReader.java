@@ -12,9 +12,12 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.recovery.SegmentGaps;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
+import java.io.IOException;
+import java.nio.file.Path;
 import org.agrona.DirectBuffer;
 
 /**
@@ -59,8 +62,9 @@ public final class LogReader {
                     return true;
                 }
                 into.close();
+                // Closing retires the segments without a new view.
+                state.requireOpen();
                 if (corruption != null) {
-                    state.requireOpen();
                     throw corruption;
                 }
                 if (!isInRange) {
@@ -68,6 +72,32 @@ public final class LogReader {
                             state.partition().toString(), fromOffset, view.startOffset(), end);
                 }
                 return false;
+            }
+        }
+    }
+
+    /**
+     * Reads the next batches of a sequential reader.
+     *
+     * @throws OffsetOutOfRangeException also if the log was truncated below the position and has grown back
+     */
+    public boolean readAt(TailPosition position, boolean isFlushedOnly, LogSlice into) {
+        while (true) {
+            state.requireOpen();
+            final long generation = state.view().generation();
+            if (generation != position.generation() && !position.tryEnter(generation, state.truncationHistory())) {
+                throw state.truncated(position.offset(), position.truncatedTo(state.truncationHistory()));
+            }
+            final long limit = isFlushedOnly ? state.flushedOffset() : Long.MAX_VALUE;
+            try {
+                final boolean isFound = read(position.offset(), WALK_BYTES, limit, into);
+                if (state.view().generation() == generation) {
+                    return isFound;
+                }
+            } catch (final OffsetOutOfRangeException e) {
+                if (state.view().generation() == generation) {
+                    throw e;
+                }
             }
         }
     }
@@ -85,17 +115,21 @@ public final class LogReader {
                         && fromOffset >= now.startOffset());
     }
 
-    private static boolean readView(LogView view, long fromOffset, int maxBytes, long bound, LogSlice into) {
+    private boolean readView(LogView view, long fromOffset, int maxBytes, long bound, LogSlice into) {
         if (fromOffset >= bound) {
             return false;
         }
         for (int i = view.floor(fromOffset); i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
             final int size = segment.size();
-            final MappedFile mapping = size == 0 ? null : segment.acquire();
-            if (mapping == null) {
-                // Empty, or retired by a truncation or deletion which the caller will notice.
+            if (size == 0) {
+                requireNoSegmentMissing(view, i, fromOffset);
                 continue;
+            }
+            final MappedFile mapping = segment.acquire();
+            if (mapping == null) {
+                // Retired by a change that the caller will notice.
+                return false;
             }
             boolean isTaken = false;
             try {
@@ -113,8 +147,26 @@ public final class LogReader {
                     mapping.release();
                 }
             }
+            requireNoSegmentMissing(view, i, fromOffset);
         }
         return false;
+    }
+
+    /** Called for a segment that has no batch at or after the offset. */
+    private void requireNoSegmentMissing(LogView view, int number, long offset) {
+        if (number + 1 == view.segmentCount()) {
+            return;
+        }
+        final Path directory = state.files().directory();
+        final long base = view.segment(number).baseOffset();
+        final long nextBase = view.segment(number + 1).baseOffset();
+        try {
+            if (!SegmentGaps.isLegal(state.files().fileSystem(), directory, base, nextBase)) {
+                throw SegmentGaps.missing(directory, Math.max(base, offset), nextBase);
+            }
+        } catch (final IOException e) {
+            throw new StorageException("log cannot be read: directory=" + directory + "; check the disk", e);
+        }
     }
 
     /** The checksum does not cover the base offset, and one that is too large would look like the read limit. */
@@ -173,16 +225,32 @@ public final class LogReader {
             StorageException problem = null;
             try {
                 found = new TimestampSearch(view, timestamp).run();
+                requireNoneMissingBefore(view, found);
             } catch (final StorageException e) {
                 problem = e;
             } catch (final InternalError e) {
                 problem = state.unreadable("timestamp=" + timestamp, e);
             }
+            // Closing retires the segments without a new view.
+            state.requireOpen();
             if (isCurrent(view, found, problem == null && found != Log.NO_OFFSET)) {
                 if (problem != null) {
                     throw problem;
                 }
                 return found;
+            }
+        }
+    }
+
+    /** If a search ends at the first batch after a missing segment, the right answer may have been in that segment. */
+    private void requireNoneMissingBefore(LogView view, long found) {
+        final long base = view.segment(view.floor(found)).baseOffset();
+        if (found == Log.NO_OFFSET || base <= view.startOffset()) {
+            return;
+        }
+        try (LogSlice first = new LogSlice()) {
+            if (readView(view, base, 1, Long.MAX_VALUE, first) && found < first.nextOffset()) {
+                readView(view, base - 1, 1, Long.MAX_VALUE, first);
             }
         }
     }
@@ -221,9 +289,9 @@ public final class LogReader {
      */
     public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
         final RecordBatch batch = new RecordBatch();
-        long next = fromOffset;
+        final TailPosition next = new TailPosition(fromOffset, state.view().generation());
         try (LogSlice slice = new LogSlice()) {
-            while (next < toOffset && read(next, WALK_BYTES, Long.MAX_VALUE, slice)) {
+            while (next.offset() < toOffset && readAt(next, false, slice)) {
                 int at = slice.index();
                 final int end = at + slice.length();
                 while (at < end) {
@@ -234,11 +302,11 @@ public final class LogReader {
                     call(handler, batch, slice, at);
                     at += batch.sizeInBytes();
                 }
-                next = slice.nextOffset();
+                next.set(slice.nextOffset());
             }
         } catch (final InternalError e) {
             // The handler reads mapped memory too.
-            throw state.unreadable("fromOffset=" + next, e);
+            throw state.unreadable("fromOffset=" + next.offset(), e);
         }
     }
 

@@ -5,6 +5,7 @@ import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.NoSpaceException;
@@ -13,6 +14,7 @@ import io.tidemark.log.recovery.EpochHistory;
 import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.recovery.ProducerSnapshot;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.recovery.TruncationHistory;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
@@ -53,7 +55,15 @@ public final class LogState {
     /** Outcomes of Kafka transactions, loaded on demand. */
     private final TransactionMarkers transactions = new TransactionMarkers();
 
+    /** The log end after recovery. */
+    private final long recoveredEnd;
+
     private volatile LogView view;
+    /** The truncations since the log was opened. Each is added before the view of its generation is published. */
+    private volatile TruncationHistory truncationHistory = TruncationHistory.EMPTY;
+    /** Whether truncations are also stored, for readers in other processes. */
+    private volatile boolean isStandalone;
+
     private volatile LeaderEpochs epochs;
     /** The epochs in the checkpoint file; null if it is out of date. Written under {@code flushLock}. */
     private volatile @Nullable LeaderEpochs storedEpochs;
@@ -105,6 +115,7 @@ public final class LogState {
         this.history = new EpochHistory(logDir);
         this.directorySync = new DirectorySync(logDir.fileSystem(), logDir.directory());
         this.view = recovered.view();
+        this.recoveredEnd = recovered.view().endOffset();
         this.epochs = recovered.epochs();
         this.storedEpochs = recovered.epochsStored() ? recovered.epochs() : null;
         this.flushedOffset = recovered.flushedOffset();
@@ -313,6 +324,31 @@ public final class LogState {
 
     void setFlushedOffset(long flushedOffset) {
         this.flushedOffset = flushedOffset;
+        signal.published();
+    }
+
+    /** Returns the end of the records that remain from earlier runs. */
+    public long recoveredEnd() {
+        return Math.min(recoveredEnd, truncationHistory.lowestEndSince(0));
+    }
+
+    public TruncationHistory truncationHistory() {
+        return truncationHistory;
+    }
+
+    /** Returns the error for a reader at an offset above the end that a truncation left. */
+    public OffsetOutOfRangeException truncated(long offset, long truncationOffset) {
+        final LogView now = view;
+        return new OffsetOutOfRangeException(
+                partition.toString(), offset, now.startOffset(), now.endOffset(), truncationOffset);
+    }
+
+    boolean isStandalone() {
+        return isStandalone;
+    }
+
+    public void markStandalone() {
+        isStandalone = true;
     }
 
     long truncations() {
@@ -416,9 +452,11 @@ public final class LogState {
     /** Publishes the view that results from a truncation. */
     void replaceView(LogView truncated) {
         synchronized (viewLock) {
+            truncationHistory = truncationHistory.with(truncated.endOffset());
             view = truncated;
             changed.set();
         }
+        signal.published();
     }
 
     /** Drops the oldest segments and their epochs, and returns the previous view. */

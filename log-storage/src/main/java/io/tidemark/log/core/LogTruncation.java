@@ -10,6 +10,7 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.LeaderEpochs;
 import io.tidemark.log.recovery.SmallFile;
+import io.tidemark.log.recovery.TruncationHistory;
 import io.tidemark.log.recovery.TruncationMarker;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.OffsetIndex;
@@ -157,6 +158,10 @@ public final class LogTruncation {
         }
         segments[kept] = active;
         SmallFile.commit(fileSystem, active.path());
+        if (state.isStandalone()) {
+            // After the files have changed and before an offset is reused. After a crash, the next open records it.
+            SmallFile.commit(fileSystem, historyPath());
+        }
         state.changeEpochs(epochs -> kept == 0 ? LeaderEpochs.EMPTY : epochs.truncatedTo(newEnd));
         final long start = kept == 0 ? newEnd : view.startOffset();
         if (kept == 0) {
@@ -197,10 +202,20 @@ public final class LogTruncation {
         if (split != null) {
             new TruncationMarker(active.baseOffset(), position).prepare(fileSystem, markerOf(split));
         }
+        if (state.isStandalone()) {
+            TruncationHistory.prepare(fileSystem, state.files().directory(), active.baseOffset());
+        }
+    }
+
+    private Path historyPath() {
+        return state.files().directory().resolve(TruncationHistory.FILE_NAME);
     }
 
     private void discardFiles(Segment active, @Nullable Segment split) throws IOException {
         state.files().fileSystem().delete(SmallFile.temporaryOf(active.path()));
+        if (state.isStandalone()) {
+            state.files().fileSystem().delete(SmallFile.temporaryOf(historyPath()));
+        }
         if (split != null) {
             state.files().fileSystem().delete(SmallFile.temporaryOf(markerOf(split)));
         }

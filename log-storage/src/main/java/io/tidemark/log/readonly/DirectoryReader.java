@@ -6,10 +6,14 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.readonly.LogFiles.Listing;
+import io.tidemark.log.recovery.SegmentGaps;
+import io.tidemark.log.recovery.TruncationHistory;
+import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableSet;
-import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -20,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Listing the directory and reading its files is not atomic, so a concurrent change can look like a gap, an offset
  * out of range or corruption. Such a result counts only when the next attempt confirms it. A valid batch that holds the
- * requested offset needs no confirmation.
+ * requested offset needs no confirmation. The first attempt of a read uses the previous listing, so that its cost does
+ * not grow with the number of segments.
  */
 public final class DirectoryReader {
     private static final int ATTEMPTS_MAX = 100;
@@ -39,12 +44,13 @@ public final class DirectoryReader {
     }
 
     private interface Attempt<T> {
-        Outcome<T> run(NavigableSet<Long> segments) throws IOException;
+        Outcome<T> run(Listing listing) throws IOException;
     }
 
     private final LogFiles files;
     private final SegmentReader reader;
     private final DirectBuffer empty = new UnsafeBuffer(new byte[0]);
+    private volatile @Nullable Listing latest;
 
     public DirectoryReader(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
         files = new LogFiles(fileSystem, dataDirectory, partition);
@@ -52,21 +58,70 @@ public final class DirectoryReader {
     }
 
     public long startOffset() {
-        return confirmed(segments -> Outcome.of(files.startOffset(segments)));
+        return confirmed(listing -> Outcome.of(files.startOffset(listing)));
     }
 
     public long endOffset() {
-        return confirmed(segments -> {
-            final SegmentReader.Result last = readLast(segments);
-            return isCorrupt(last)
-                    ? corrupt(last)
-                    : Outcome.of(Math.max(last.endOffset(), files.startOffset(segments)));
+        return confirmed(listing -> {
+            final long start = files.startOffset(listing);
+            final SegmentReader.Result last = readLast(listing.bases());
+            final long end = Math.max(last.endOffset(), start);
+            final long flushed = files.recoveryPoint();
+            return end < flushed ? lost(last, end, flushed) : Outcome.of(end);
         });
     }
 
-    /** Returns whole batches from the first that ends above the offset, or no bytes at the end of the log. */
-    public DirectBuffer read(long offset) {
-        return confirmed(segments -> tryRead(segments, offset));
+    /** Returns the offset up to which the writer has checkpointed its flushes. */
+    public long flushedOffset() {
+        try {
+            return files.recoveryPoint();
+        } catch (final IOException e) {
+            return confirmed(listing -> Outcome.of(files.recoveryPoint()));
+        }
+    }
+
+    /** Also checks that the directory still holds the same log, so it validates what was read before the call. */
+    public TruncationHistory truncations() {
+        try {
+            return files.truncations();
+        } catch (final IOException e) {
+            return confirmed(listing -> Outcome.of(files.truncations()));
+        }
+    }
+
+    /** Returns the log's id as text, which is empty if it has none yet. */
+    public String logId() {
+        return files.topicId().map(UUID::toString).orElse("");
+    }
+
+    /**
+     * Returns whole batches from the first that ends above the offset, or no bytes at the end of the log.
+     *
+     * @param isWaiting whether the caller will ask again, so that it is enough to look for a segment at this offset
+     */
+    public DirectBuffer read(long offset, boolean isWaiting) {
+        final Listing known = latest;
+        final DirectBuffer batches = known == null ? null : readListed(known, offset, isWaiting);
+        return batches != null ? batches : confirmed(listing -> tryRead(listing, offset));
+    }
+
+    /** Returns null unless the result is right whether or not the listing is current. */
+    private @Nullable DirectBuffer readListed(Listing listing, long offset, boolean isWaiting) {
+        try {
+            final Outcome<DirectBuffer> outcome = tryRead(listing, offset);
+            if (outcome.anomaly() != null || listing.bases().isEmpty()) {
+                return null;
+            }
+            final DirectBuffer batches = outcome.result().get();
+            final long last = listing.bases().last();
+            return batches.capacity() > 0
+                            || (isWaiting
+                                    && (offset == last || (offset > last && !files.exists(offset, SegmentFileName.LOG))))
+                    ? batches
+                    : null;
+        } catch (final IOException e) {
+            return null;
+        }
     }
 
     private <T> T confirmed(Attempt<T> attempt) {
@@ -74,7 +129,9 @@ public final class DirectoryReader {
         IOException failure = null;
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
-                final Outcome<T> outcome = attempt.run(files.segments());
+                final Listing listing = files.list();
+                latest = listing;
+                final Outcome<T> outcome = attempt.run(listing);
                 if (outcome.anomaly() == null || outcome.anomaly().equals(previous)) {
                     return outcome.result().get();
                 }
@@ -88,30 +145,42 @@ public final class DirectoryReader {
                 "log cannot be read: directory=" + files.directory() + "; check the permissions and the disk", failure);
     }
 
-    private Outcome<DirectBuffer> tryRead(NavigableSet<Long> segments, long offset) throws IOException {
-        final long start = files.startOffset(segments);
+    private Outcome<DirectBuffer> tryRead(Listing listing, long offset) throws IOException {
+        final NavigableSet<Long> segments = listing.bases();
+        final long start = files.startOffset(listing);
         if (offset < start) {
             return outOfRange(offset, start, readLast(segments).endOffset());
         }
-        if (segments.isEmpty()) {
-            return Outcome.of(empty);
+        if (!segments.isEmpty() && offset < segments.first()) {
+            return missing(offset, segments.first());
         }
         long end = start;
-        SegmentReader.Result incomplete = null;
+        Outcome<DirectBuffer> incomplete = null;
+        long incompleteEnd = 0;
+        SegmentReader.Result result = new SegmentReader.Result(empty, start, null);
         for (Long base = segments.floor(offset); base != null; base = segments.higher(base)) {
-            final long nextBase = Objects.requireNonNullElse(segments.higher(base), Long.MAX_VALUE);
-            final SegmentReader.Result result = reader.read(base, nextBase, offset);
+            final Long next = segments.higher(base);
+            result = reader.read(base, next == null ? Long.MAX_VALUE : next, offset);
             if (result.batches().capacity() > 0) {
                 // The writer completes a segment before it writes to the next.
-                return incomplete == null ? found(result.batches(), offset) : corrupt(incomplete);
+                return incomplete == null ? found(result.batches(), offset) : incomplete;
             }
             end = Math.max(end, result.endOffset());
-            if (incomplete == null && result.defect() != null && result.endOffset() < nextBase) {
-                incomplete = result;
+            if (incomplete == null
+                    && next != null
+                    && result.endOffset() < next
+                    && (result.defect() != null || !files.isLegalGap(base, next))) {
+                incomplete = lost(result, Math.max(offset, result.endOffset()), next);
+                incompleteEnd = result.endOffset();
             }
         }
-        if (incomplete != null && isCorrupt(incomplete)) {
-            return corrupt(incomplete);
+        // At or above the recovery point, an invalid batch is a write in progress or one that recovery will remove.
+        final long flushed = files.recoveryPoint();
+        if (incomplete != null && incompleteEnd < flushed) {
+            return incomplete;
+        }
+        if (end < flushed) {
+            return lost(result, end, flushed);
         }
         return offset > end ? outOfRange(offset, start, end) : Outcome.of(empty);
     }
@@ -122,17 +191,22 @@ public final class DirectoryReader {
                 : reader.read(segments.last(), Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    /** At or above the recovery point, an invalid batch is a write in progress or one that recovery will remove. */
-    private boolean isCorrupt(SegmentReader.Result result) throws IOException {
-        return result.defect() != null && result.endOffset() < files.recoveryPoint();
-    }
-
     private static Outcome<DirectBuffer> found(DirectBuffer batches, long offset) {
         final long first = BatchDescriptor.baseOffset(batches, 0);
         return new Outcome<>(first > offset ? "gap before " + first : null, () -> batches);
     }
 
-    private static <T> Outcome<T> corrupt(SegmentReader.Result result) {
+    /** The anomaly leaves out the upper bound, which grows while the writer flushes. */
+    private <T> Outcome<T> missing(long fromOffset, long nextOffset) {
+        return Outcome.error(
+                "missing from " + fromOffset, SegmentGaps.missing(files.directory(), fromOffset, nextOffset));
+    }
+
+    /** Returns the error for offsets that should follow the last valid batch of a segment. */
+    private <T> Outcome<T> lost(SegmentReader.Result result, long fromOffset, long nextOffset) {
+        if (result.defect() == null) {
+            return missing(fromOffset, nextOffset);
+        }
         final String message = "log is corrupt: offset=" + result.endOffset() + ", " + result.defect()
                 + "; after a machine failure open it for writing first, otherwise run 'tidemark log verify'";
         return Outcome.error(message, new CorruptLogException(message));

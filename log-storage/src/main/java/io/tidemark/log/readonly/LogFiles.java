@@ -5,10 +5,14 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.recovery.CleanShutdownMarker;
+import io.tidemark.log.recovery.MissingMarker;
 import io.tidemark.log.recovery.PartitionMetadata;
 import io.tidemark.log.recovery.SealedOffsets;
+import io.tidemark.log.recovery.SegmentGaps;
 import io.tidemark.log.recovery.SmallFile;
 import io.tidemark.log.recovery.StoreFiles;
+import io.tidemark.log.recovery.TruncationHistory;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,9 +21,18 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the current segment list and checkpoints of a log. Thread-safe. */
 final class LogFiles {
+    /**
+     * The result of listing the directory.
+     *
+     * @param bases the base offsets of the segments; none while the log is being created or emptied
+     * @param isFirstMissing whether a segment below the first one is missing that the writer did not delete
+     */
+    record Listing(NavigableSet<Long> bases, boolean isFirstMissing) {}
+
     private final FileSystem fileSystem;
     private final Path dataDirectory;
     private final Path directory;
@@ -41,21 +54,74 @@ final class LogFiles {
         return directory;
     }
 
-    /** Returns the base offsets of the segments. There are none while the log is being created or emptied. */
-    NavigableSet<Long> segments() throws IOException {
+    Listing list() throws IOException {
         requireSameLog();
         final NavigableSet<Long> bases = new TreeSet<>();
+        final NavigableSet<Long> summaries = new TreeSet<>();
         for (final Path file : fileSystem.list(directory)) {
             final String name = file.getFileName().toString();
             final long base = SegmentFileName.baseOffset(name, SegmentFileName.LOG);
             if (base >= 0) {
                 bases.add(base);
+            } else if (SegmentFileName.baseOffset(name, SegmentFileName.SUMMARY) >= 0) {
+                summaries.add(SegmentFileName.baseOffset(name, SegmentFileName.SUMMARY));
             } else if (SegmentFileName.baseOffset(name, ".log.swap") >= 0) {
                 throw new UnsupportedFormatException("Kafka has not finished a compaction: file=" + file
                         + "; start and stop Kafka once to complete it");
             }
         }
-        return bases;
+        // The checkpoint alone proves nothing: it lags on a full disk and after a restart at a higher offset.
+        return new Listing(
+                bases,
+                !bases.isEmpty()
+                        && checkpointedStart() < bases.first()
+                        && (isOrphan(summaries.lower(bases.first())) || isSmallerThanAtClose(bases)));
+    }
+
+    /** The writer renames a segment, then deletes its summary, then the renamed file. */
+    private boolean isOrphan(@Nullable Long summary) {
+        return summary != null
+                && !exists(summary, SegmentFileName.LOG)
+                && !exists(summary, SegmentFileName.LOG + SegmentFileName.DELETED)
+                && exists(summary, SegmentFileName.SUMMARY);
+    }
+
+    boolean exists(long base, String suffix) {
+        return fileSystem.exists(directory.resolve(SegmentFileName.of(base, suffix)));
+    }
+
+    private boolean isSmallerThanAtClose(NavigableSet<Long> bases) throws IOException {
+        final long expected = closedSizeBytes();
+        long bytes = 0;
+        for (final long base : bases) {
+            if (bytes < expected) {
+                bytes += fileSystem.sizeOf(directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG)));
+            }
+        }
+        // A writer may have started meanwhile.
+        return bytes < expected && closedSizeBytes() == expected;
+    }
+
+    private long closedSizeBytes() throws IOException {
+        final StoreFiles store = new StoreFiles(fileSystem, dataDirectory);
+        final CleanShutdownMarker stop = store.readCleanStop(store.readState());
+        return Math.max(
+                MissingMarker.sizeBytes(fileSystem, directory),
+                stop == null ? 0 : stop.sizes().getOrDefault(partition.toString(), 0L));
+    }
+
+    boolean isLegalGap(long base, long nextBase) throws IOException {
+        return SegmentGaps.isLegal(fileSystem, directory, base, nextBase);
+    }
+
+    TruncationHistory truncations() throws IOException {
+        final TruncationHistory history = TruncationHistory.read(fileSystem, directory);
+        requireSameLog();
+        return history;
+    }
+
+    synchronized Optional<UUID> topicId() {
+        return topicId;
     }
 
     private synchronized void requireSameLog() throws IOException {
@@ -75,7 +141,12 @@ final class LogFiles {
         topicId = current;
     }
 
-    long startOffset(NavigableSet<Long> segments) throws IOException {
+    long startOffset(Listing listing) throws IOException {
+        final boolean isImplied = !listing.bases().isEmpty() && !listing.isFirstMissing();
+        return Math.max(checkpointedStart(), isImplied ? listing.bases().first() : 0);
+    }
+
+    private long checkpointedStart() throws IOException {
         Map<TopicPartition, Long> offsets = Map.of();
         if (fileSystem.exists(starts.path())) {
             offsets = starts.read();
@@ -86,7 +157,7 @@ final class LogFiles {
             throw new CorruptLogException("log start checkpoint is corrupt: directory=" + dataDirectory
                     + "; 'tidemark log verify' shows the file to restore");
         }
-        return Math.max(offsets.getOrDefault(partition, 0L), segments.isEmpty() ? 0 : segments.first());
+        return offsets.getOrDefault(partition, 0L);
     }
 
     long recoveryPoint() throws IOException {

@@ -13,6 +13,7 @@ import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.MissingMarker;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.recovery.SegmentGaps;
 import io.tidemark.log.recovery.StoreState;
 import io.tidemark.log.recovery.SuspectPages;
 import io.tidemark.log.segment.MappingCache;
@@ -104,10 +105,7 @@ public final class LogLoader {
             storeMetadata.offsets().lowerRecoveryPoint(partition, log.logEndOffset());
             storeMetadata.offsets().lowerHighWatermark(partition, log.logEndOffset());
             if (isImported) {
-                // The usual recovery rules apply from now on, so the recovery point must lie above any gaps.
-                log.flush();
-                storeMetadata.offsets().writeRecoveryPoint(partition, log.logEndOffset());
-                layout.finishImport(logDir.directory(), topicId);
+                finishImport(log, state, topicId);
             }
             isOpen = true;
             return log;
@@ -116,6 +114,16 @@ public final class LogLoader {
                 recovered.view().retire();
             }
         }
+    }
+
+    /** The usual recovery rules apply from now on, so the recovery point must lie above any gaps. */
+    private void finishImport(Log log, LogState state, UUID topicId) throws IOException {
+        log.flush();
+        storeMetadata.offsets().writeRecoveryPoint(log.partition(), log.logEndOffset());
+        if (state.view().segmentCount() > 1) {
+            SegmentGaps.allowBelow(fileSystem, state.files().directory(), log.logEndOffset());
+        }
+        layout.finishImport(state.files().directory(), topicId);
     }
 
     private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogRecovery recovery, long logStart)
