@@ -255,7 +255,9 @@ public final class LogTail implements AutoCloseable {
         batchAt += batch.sizeInBytes();
         // Checked first, because the control bit itself may be corrupt.
         batch.ensureValid();
-        if (batch.isControl() || (batch.isTransactional() && state.transactions().isAborted(log, state.view().generation(), batch))) {
+        if (batch.isControl()
+                || (batch.isTransactional()
+                        && state.transactions().isAborted(log, state.view().generation(), batch))) {
             position.raise(batch.nextOffset());
             return;
         }

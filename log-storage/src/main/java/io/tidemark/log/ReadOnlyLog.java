@@ -81,7 +81,11 @@ public final class ReadOnlyLog implements AutoCloseable {
     /** Opens a reader that starts at the given offset and waits for new records. */
     public ReadOnlyTail tail(long fromOffset) {
         requireOpen();
-        return new ReadOnlyTail(this, reader, clock, new TailPosition(fromOffset, reader.truncations().generation()));
+        return new ReadOnlyTail(
+                this,
+                reader,
+                clock,
+                new TailPosition(fromOffset, reader.truncations().generation()));
     }
 
     /**
@@ -99,8 +103,9 @@ public final class ReadOnlyLog implements AutoCloseable {
                     "invalid bookmark: bookmark=%.100s; pass the result of ReadOnlyTail.bookmark()", bookmark));
         }
         if (!parts.group(3).isEmpty() && !parts.group(3).equals(reader.logId())) {
-            throw new StorageException("bookmark belongs to another log: directory=" + directory + ", bookmark="
-                    + bookmark + ", logId=" + reader.logId() + "; if the log was created again, read it from its start");
+            throw new StorageException(
+                    "bookmark belongs to another log: directory=" + directory + ", bookmark=" + bookmark + ", logId="
+                            + reader.logId() + "; if the log was created again, read it from its start");
         }
         return new ReadOnlyTail(
                 this, reader, clock, new TailPosition(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))));

@@ -45,8 +45,7 @@ public final class RecordBatch {
         }
         final BatchDefect defect = BatchValidator.checkHeader(buffer, index, length, Integer.MAX_VALUE);
         if (defect != BatchDefect.NONE) {
-            throw new InvalidBatchException("invalid record batch: " + defect.textAt(buffer, index, length) + ", index="
-                    + index + ", length=" + length + "; pass whole batches");
+            throw rejection(defect, buffer, index, length);
         }
         if (this.buffer != buffer) {
             // Storing a reference costs a GC barrier.
@@ -270,6 +269,22 @@ public final class RecordBatch {
         final byte[] bytes = new byte[opener.open(buffer, index, size)];
         opener.buffer().getBytes(0, bytes);
         return bytes;
+    }
+
+    /** A bad field that the checksum covers is corruption if the checksum does not match. */
+    private InvalidBatchException rejection(BatchDefect defect, DirectBuffer bytes, int at, int length) {
+        final String message = "invalid record batch: " + defect.textAt(bytes, at, length) + ", index=" + at
+                + ", length=" + length + "; pass whole batches";
+        final boolean isCovered = defect == BatchDefect.BAD_ATTRIBUTES
+                || defect == BatchDefect.BAD_COUNT
+                || defect == BatchDefect.BAD_PRODUCER;
+        final int from = BatchDescriptor.ATTRIBUTES;
+        return isCovered
+                        && bytes.getInt(at + BatchDescriptor.CRC, BIG_ENDIAN)
+                                != checksum.sumMapped(
+                                        bytes, at + from, (int) BatchDescriptor.sizeInBytes(bytes, at) - from)
+                ? new CorruptBatchException(message)
+                : new InvalidBatchException(message);
     }
 
     /** Releases the memory of a large decompressed batch. The cursor is invalid afterwards. */

@@ -116,7 +116,8 @@ public final class DirectoryReader {
             final long last = listing.bases().last();
             return batches.capacity() > 0
                             || (isWaiting
-                                    && (offset == last || (offset > last && !files.exists(offset, SegmentFileName.LOG))))
+                                    && (offset == last
+                                            || (offset > last && !files.exists(offset, SegmentFileName.LOG))))
                     ? batches
                     : null;
         } catch (final IOException e) {
