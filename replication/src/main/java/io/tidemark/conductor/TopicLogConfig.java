@@ -28,6 +28,8 @@ public final class TopicLogConfig {
         LogConfig.Builder log = defaults.toBuilder();
         if (topic.isCompacted()) {
             log.cleanupPolicy(topic.hasRetention() ? CleanupPolicy.COMPACT_AND_DELETE : CleanupPolicy.COMPACT);
+        } else if (topic.keepsAllRecords()) {
+            log.cleanupPolicy(CleanupPolicy.NONE);
         }
         topic.retentionMs().ifPresent(ms -> log.retentionAge(duration(ms)));
         topic.retentionBytes()

@@ -42,6 +42,7 @@ public record TopicConfig(Map<String, String> overrides) {
     private static final List<String> VERSION_0_NAMES = List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION);
     private static final String COMPACT = "compact";
     private static final String DELETE = "delete";
+    private static final String NONE = "none";
     /** 100 years. */
     private static final long DURATION_MS_MAX = 3_155_760_000_000L;
 
@@ -111,8 +112,16 @@ public record TopicConfig(Map<String, String> overrides) {
         return overrides.getOrDefault(CLEANUP_POLICY, DELETE).contains(DELETE);
     }
 
+    /** Returns whether only a request to delete records removes any. */
+    public boolean keepsAllRecords() {
+        return NONE.equals(overrides.get(CLEANUP_POLICY));
+    }
+
     /** Returns the oldest schema version whose brokers know all of these overrides. */
     public int sinceVersion() {
+        if (keepsAllRecords()) {
+            return 2;
+        }
         return VERSION_0_NAMES.containsAll(overrides.keySet()) ? 0 : 1;
     }
 
@@ -159,9 +168,9 @@ public record TopicConfig(Map<String, String> overrides) {
                 .distinct()
                 .sorted()
                 .toList();
-        if (!List.of(COMPACT, DELETE).containsAll(parts)) {
+        if (!List.of(COMPACT, DELETE).containsAll(parts) && !parts.equals(List.of(NONE))) {
             throw new IllegalArgumentException("unknown cleanup policy: " + CLEANUP_POLICY + "=" + text
-                    + "; choose 'delete', 'compact' or 'compact,delete'");
+                    + "; choose 'delete', 'compact', 'compact,delete' or 'none'");
         }
         return String.join(",", parts);
     }

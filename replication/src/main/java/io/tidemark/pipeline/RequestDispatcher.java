@@ -368,7 +368,8 @@ final class RequestDispatcher {
                 && context.image()
                         .get()
                         .topic(event.partition.id.topicId())
-                        .filter(topic -> !topic.config().hasRetention())
+                        .filter(topic ->
+                                topic.config().isCompacted() && !topic.config().hasRetention())
                         .isPresent()) {
             event.fail(ErrorCode.INVALID_REQUEST, "the topic has cleanup.policy=compact; set compact,delete first");
         }

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 
 /** The message layouts of every schema version. A test compares them with {@code tidemark-wire.xml}. */
 public final class Schema {
-    /** The version that this process writes. */
+    /** The version that this process writes. A broker of version 2 knows {@code cleanup.policy=none}. */
     public static final int VERSION = MessageHeaderDecoder.SCHEMA_VERSION;
 
     /** As an offsets request's {@code findTimestamp}, asks for the slowest follower's lag in {@code foundOffset}. */
