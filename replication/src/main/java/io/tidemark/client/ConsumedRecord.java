@@ -6,15 +6,27 @@ import org.jspecify.annotations.Nullable;
 /** A record that was read, copied out of its batch. The arrays belong to the caller and are not copied again. */
 public final class ConsumedRecord {
     private final RecordPosition position;
+    private final int leaderEpoch;
     private final long timestamp;
     private final byte @Nullable [] key;
     private final byte @Nullable [] value;
     private final List<RecordHeader> headers;
 
+    /** Creates a record whose leader epoch is unknown. */
+    public ConsumedRecord(
+            RecordPosition position,
+            long timestamp,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<RecordHeader> headers) {
+        this(position, -1, timestamp, key, value, headers);
+    }
+
     /**
      * Creates a record.
      *
      * @param position the topic, partition and offset
+     * @param leaderEpoch the epoch of the leader that appended the record, or -1
      * @param timestamp epoch milliseconds, set by the producer or the leader
      * @param key the key, or null
      * @param value the value, or null
@@ -22,11 +34,13 @@ public final class ConsumedRecord {
      */
     public ConsumedRecord(
             RecordPosition position,
+            int leaderEpoch,
             long timestamp,
             byte @Nullable [] key,
             byte @Nullable [] value,
             List<RecordHeader> headers) {
         this.position = position;
+        this.leaderEpoch = leaderEpoch;
         this.timestamp = timestamp;
         this.key = key;
         this.value = value;
@@ -46,6 +60,11 @@ public final class ConsumedRecord {
     /** Returns the record's offset. */
     public long offset() {
         return position.offset();
+    }
+
+    /** Returns the epoch of the leader that appended the record, or -1 if it is unknown. */
+    public int leaderEpoch() {
+        return leaderEpoch;
     }
 
     /** Returns the record's timestamp in epoch milliseconds. */

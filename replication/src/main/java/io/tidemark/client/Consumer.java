@@ -26,7 +26,7 @@ public interface Consumer extends AutoCloseable {
      * the group's committed offset, or else as {@link OffsetReset} says, by default at the beginning.
      *
      * @param topic the topic name
-     * @param partitions the partition numbers; none means all
+     * @param partitions the partition numbers; none means all that the topic has now
      * @throws UnknownTopicException if the topic does not exist
      * @throws IllegalArgumentException if the topic has no such partition
      */
@@ -65,7 +65,8 @@ public interface Consumer extends AutoCloseable {
 
     /**
      * Shares the partitions of topics with the other members of the group, replacing the previous subscription. Does
-     * not block: the next {@code poll} joins the group. Topics and partitions that are created later are picked up.
+     * not block: the next {@code poll} joins the group. Topics and partitions that are created later are read from
+     * their beginning, whatever the {@link OffsetReset}.
      *
      * @param topics the topic names; empty means {@link #unsubscribe()}
      * @param listener is told when the assignment changes
@@ -101,7 +102,8 @@ public interface Consumer extends AutoCloseable {
     }
 
     /**
-     * Like {@link #commit()}, with explicit offsets.
+     * Like {@link #commit()}, with explicit offsets. An offset without a leader epoch gets that of the record before
+     * it, if this consumer has read that record.
      *
      * @param offsets for each partition, the offset of the next record to read
      */
@@ -138,7 +140,8 @@ public interface Consumer extends AutoCloseable {
     }
 
     /**
-     * Sets the position of a partition. Takes effect at once, also in a {@link RecordHandler}.
+     * Sets the position of a partition. Takes effect at once, also in a {@link RecordHandler}. If the topic was
+     * recreated, or records that were read before this offset were lost, {@code poll} still reports it.
      *
      * @param topic the topic name
      * @param partition an assigned partition
@@ -250,6 +253,9 @@ public interface Consumer extends AutoCloseable {
      * Waits for records and returns copies of those available. A partition's error is thrown again by later polls
      * until it is resolved; the polls in between return the records of other partitions.
      *
+     * <p>The list ends with the record that brings it to 4 MiB. A poll that throws has moved no position: a failure
+     * that follows copied records, such as an {@link OutOfMemoryError}, is left for the next poll.
+     *
      * @param timeout the maximum wait; zero does not block
      * @return the records, in offset order per partition; empty after a timeout or an interrupt
      * @throws OffsetOutOfRangeException if a position is outside the log; seek to continue
@@ -262,7 +268,8 @@ public interface Consumer extends AutoCloseable {
     List<ConsumedRecord> poll(Duration timeout);
 
     /**
-     * Like {@link #poll(Duration)}, without copying the records.
+     * Like {@link #poll(Duration)}, without copying the records. If the handler throws, the position stays at
+     * that record.
      *
      * @param timeout the maximum wait; zero does not block
      * @param handler receives each record on the calling thread
@@ -287,7 +294,27 @@ public interface Consumer extends AutoCloseable {
         return position(partition.topic(), partition.partition());
     }
 
-    /** Finishes commits in flight, leaves the group and releases the buffers. Idempotent. The client stays open. */
+    /**
+     * Like {@link #position(TopicPartition)}, with the leader epoch of the record before the position, or -1 if that is
+     * unknown. Store both and pass them to {@link #seek(TopicPartition, OffsetAndMetadata)} after a restart.
+     */
+    default OffsetAndMetadata positionWithEpoch(TopicPartition partition) {
+        return new OffsetAndMetadata(position(partition));
+    }
+
+    /**
+     * Like {@link #close()}, without an automatic commit and without calling the rebalance listener. Call it when
+     * records of the last poll were not processed. A later {@code close} does nothing.
+     */
+    default void closeWithoutCommit() {
+        throw new UnsupportedOperationException("this Consumer does not implement closeWithoutCommit: class="
+                + getClass().getName());
+    }
+
+    /**
+     * Finishes commits in flight, leaves the group and releases the buffers. With automatic commits, it first commits
+     * all records that polls have returned, processed or not. Idempotent. The client stays open.
+     */
     @Override
     void close();
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     default 1 MiB
  * @param fetchMaxWait how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500
  *     ms
- * @param maxPollRecords the maximum number of records per poll; default: no limit
+ * @param maxPollRecords the maximum number of records per poll; default: 500 with a group id, otherwise no limit
  * @param autoOffsetReset where to read when there is no valid position; default {@link OffsetReset#DEFAULT}
  * @param readInPlace whether the handler of an embedded consumer reads the mapped segment instead of a copy of the
  *     batch, and so keeps that segment on disk while it blocks; default false
@@ -44,6 +44,7 @@ public record ConsumerConfig(
         boolean enableAutoCommit,
         Duration autoCommitInterval) {
     private static final int NAME_BYTES_MAX = 255;
+    private static final int GROUP_POLL_RECORDS = 500;
     private static final ConsumerConfig DEFAULTS = builder().build();
 
     /** Creates a configuration with default values for everything but fetching. */
@@ -70,10 +71,13 @@ public record ConsumerConfig(
 
     /** Returns a builder with the values of this configuration. */
     public Builder toBuilder() {
-        return builder()
-                .fetchMaxBytes(fetchMaxBytes)
+        Builder builder = builder();
+        // A default stays one, so that it follows a change of the group id.
+        if (maxPollRecords != defaultPollRecords(groupId)) {
+            builder.maxPollRecords(maxPollRecords);
+        }
+        return builder.fetchMaxBytes(fetchMaxBytes)
                 .fetchMaxWait(fetchMaxWait)
-                .maxPollRecords(maxPollRecords)
                 .autoOffsetReset(autoOffsetReset)
                 .readInPlace(readInPlace)
                 .groupId(groupId)
@@ -83,6 +87,11 @@ public record ConsumerConfig(
                 .maxPollInterval(maxPollInterval)
                 .enableAutoCommit(enableAutoCommit)
                 .autoCommitInterval(autoCommitInterval);
+    }
+
+    /** A member must process the records of a poll within {@code maxPollInterval}. */
+    private static int defaultPollRecords(@Nullable String groupId) {
+        return groupId == null ? Integer.MAX_VALUE : GROUP_POLL_RECORDS;
     }
 
     /**
@@ -119,7 +128,7 @@ public record ConsumerConfig(
     public static final class Builder {
         private int fetchMaxBytes = 1024 * 1024;
         private Duration fetchMaxWait = Duration.ofMillis(500);
-        private int maxPollRecords = Integer.MAX_VALUE;
+        private @Nullable Integer maxPollRecords;
         private OffsetReset autoOffsetReset = OffsetReset.DEFAULT;
         private boolean readInPlace;
         private @Nullable String groupId;
@@ -150,7 +159,7 @@ public record ConsumerConfig(
         }
 
         /**
-         * Sets the maximum number of records per poll; default: no limit.
+         * Sets the maximum number of records per poll; default: 500 with a group id, otherwise no limit.
          */
         public Builder maxPollRecords(int value) {
             maxPollRecords = value;
@@ -246,7 +255,7 @@ public record ConsumerConfig(
             if (fetchMaxWait == null || fetchMaxWait.isNegative() || fetchMaxWait.toSeconds() > 60) {
                 problems.add("fetchMaxWait=" + fetchMaxWait + ", allowed: zero to one minute");
             }
-            if (maxPollRecords < 1) {
+            if (maxPollRecords != null && maxPollRecords < 1) {
                 problems.add("maxPollRecords=" + maxPollRecords + ", allowed: 1 or more");
             }
             if (autoOffsetReset == null) {
@@ -259,7 +268,7 @@ public record ConsumerConfig(
             return new ConsumerConfig(
                     fetchMaxBytes,
                     fetchMaxWait,
-                    maxPollRecords,
+                    maxPollRecords == null ? defaultPollRecords(groupId) : maxPollRecords,
                     autoOffsetReset,
                     readInPlace,
                     groupId,

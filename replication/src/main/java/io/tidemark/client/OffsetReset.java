@@ -3,14 +3,18 @@ package io.tidemark.client;
 /**
  * Where a consumer reads when a partition has no committed offset, or its position is outside the log.
  * {@link #EARLIEST} and {@link #LATEST} also replace {@link RecordsLostException} with a warning, and continue at the
- * first lost offset.
+ * first lost offset. Under every policy, a member of a group reads partitions and topics that are created while it is
+ * subscribed from their beginning.
  */
 public enum OffsetReset {
     /** Starts at the beginning. A position outside the log throws {@link OffsetOutOfRangeException}. */
     DEFAULT,
     /** Starts at the beginning, and continues there with a warning when the position is outside the log. */
     EARLIEST,
-    /** Starts at the end, and continues there with a warning when the position is outside the log. */
+    /**
+     * Starts at the end, and continues there with a warning when the position is outside the log. A member commits its
+     * start, so the policy applies only when the group first subscribes to a topic.
+     */
     LATEST,
     /** Throws {@link OffsetOutOfRangeException} in both cases, until the application seeks. */
     NONE

@@ -18,6 +18,11 @@ public interface RecordView {
     /** Returns the record's offset. */
     long offset();
 
+    /** Returns the epoch of the leader that appended the record, or -1 if it is unknown. */
+    default int leaderEpoch() {
+        return -1;
+    }
+
     /** Returns the record's timestamp in epoch milliseconds. */
     long timestamp();
 

@@ -2,6 +2,8 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.log.TopicPartition;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,16 +32,23 @@ final class AssignedPartition {
     private static final int REQUESTS_MAX = 256;
 
     /** The offset that the broker resolved for the seek of a given generation. */
-    record Resolved(int generation, long offset, int epoch) {}
+    record Resolved(
+            int generation,
+            long offset,
+            int epoch,
+            @Nullable UUID topicId) {}
 
     private final String topic;
     private final int partition;
+    private final long start;
     private final AtomicInteger chunks = new AtomicInteger();
     private volatile @Nullable Resolved resolved;
     private final AtomicLong publishedPosition = new AtomicLong(NO_POSITION);
     private final AtomicLong highWatermark = new AtomicLong(-1);
 
     // Consumer thread only.
+    private final SeenEpochs seen;
+    private @Nullable Resolved applied;
     private int generation;
     private long position;
     private int epoch = FetchedEpochs.NO_EPOCH;
@@ -57,19 +66,24 @@ final class AssignedPartition {
     private boolean fetchInFlight;
     private boolean fetchStopped;
     private boolean fetchDenied;
+    private boolean fetchLacksEpoch;
+    private long fetchUnseenFrom = Long.MAX_VALUE;
     private long fetchAtNs;
     private @Nullable UUID fetchTopicId;
     private final FetchedEpochs fetchedEpochs = new FetchedEpochs();
 
     AssignedPartition(String topic, int partition) {
-        this(topic, partition, BEGINNING);
+        this(topic, partition, BEGINNING, false, new SeenEpochs());
     }
 
-    AssignedPartition(String topic, int partition, long start) {
+    /** {@code start} is the placeholder that applies if there is no group, or the group has no offset. */
+    AssignedPartition(String topic, int partition, long start, boolean hasGroup, SeenEpochs seen) {
         this.topic = topic;
         this.partition = partition;
-        this.position = start;
-        this.fetchOffset = start;
+        this.start = start;
+        this.seen = seen;
+        this.position = hasGroup ? COMMITTED : start;
+        this.fetchOffset = position;
     }
 
     /** Returns the placeholder at which a policy starts. */
@@ -89,6 +103,18 @@ final class AssignedPartition {
         return partition;
     }
 
+    TopicPartition name() {
+        return new TopicPartition(topic, partition);
+    }
+
+    long start() {
+        return start;
+    }
+
+    SeenEpochs seen() {
+        return seen;
+    }
+
     /** Counts the chunks fetched but not consumed. Thread-safe. */
     AtomicInteger chunks() {
         return chunks;
@@ -102,9 +128,15 @@ final class AssignedPartition {
     /** Returns the next offset to deliver; negative until resolved. */
     long position() {
         final Resolved known = resolved;
-        if (position < 0 && known != null && known.generation == generation) {
-            position = known.offset;
-            epoch = known.epoch;
+        if (known != null && known.generation == generation && !known.equals(applied)) {
+            applied = known;
+            if (position < 0 || position == known.offset) {
+                advance(known.offset, known.epoch);
+                if (known.epoch >= 0) {
+                    seen.useTopic(known.topicId);
+                    seen.add(known.epoch, known.offset - 1, known.offset);
+                }
+            }
         }
         return position;
     }
@@ -134,8 +166,8 @@ final class AssignedPartition {
     long lag() {
         final long end = highWatermark.get();
         final long published = publishedPosition.get();
-        final Resolved start = resolved;
-        final long next = published < 0 && start != null ? start.offset : published;
+        final Resolved known = resolved;
+        final long next = published < 0 && known != null ? known.offset : published;
         return end < 0 || next < 0 ? -1 : Math.max(0, end - next);
     }
 
@@ -172,9 +204,42 @@ final class AssignedPartition {
         fetchStopped = false;
         fetchInFlight = false;
         fetchTopicGone = false;
-        fetchTopicId = null;
-        fetchedEpochs.clear();
         fetchedHighWatermark(-1);
+        fetchAfter(List.of());
+    }
+
+    /** Sets what is known about the records before the fetch offset, which the leader then verifies. */
+    void fetchAfter(List<SeenEpochs.Range> known) {
+        fetchedEpochs.clear();
+        fetchUnseenFrom = 0;
+        for (SeenEpochs.Range range : known) {
+            fetchedEpochs.add(range.epoch(), range.start());
+            fetchUnseenFrom = range.end();
+        }
+        fetchLacksEpoch = fetchUnseenFrom < fetchOffset;
+        if (known.isEmpty() || !fetchLacksEpoch) {
+            fetchUnseenFrom = Long.MAX_VALUE;
+        }
+    }
+
+    /** Returns whether a seek has passed over this offset, so that nothing is known about its epoch. */
+    boolean fetchSkipped(long offset) {
+        return offset >= fetchUnseenFrom;
+    }
+
+    /** Returns whether the epoch of the record before the fetch offset has yet to be looked up. */
+    boolean fetchLacksEpoch() {
+        return fetchLacksEpoch;
+    }
+
+    void fetchLacksEpoch(boolean lacks) {
+        fetchLacksEpoch = lacks;
+        fetchUnseenFrom = Long.MAX_VALUE;
+    }
+
+    /** Sets the topic to which the fetch offset belongs; null accepts the current one. */
+    void fetchTopicId(@Nullable UUID id) {
+        fetchTopicId = id;
     }
 
     /**
@@ -282,7 +347,7 @@ final class AssignedPartition {
     /** Publishes a resolved start offset to the consumer thread. */
     void fetchResolved(long offset) {
         fetchedTo(offset);
-        resolved = new Resolved(fetchGeneration, offset, fetchedEpochs.last());
+        resolved = new Resolved(fetchGeneration, offset, fetchedEpochs.last(), fetchTopicId);
     }
 
     /** Returns the next offset to fetch; negative until resolved. */

@@ -44,6 +44,7 @@ final class ChunkReader {
 
     private @Nullable RecordCursor unfinishedCursor;
     private int deliveredCount;
+    private boolean handlerFailed;
 
     ChunkReader(ConsumerConfig config, ClientAgent agent, ChunkQueue chunks, Assignment assignment) {
         this.config = config;
@@ -90,8 +91,13 @@ final class ChunkReader {
         final OffsetReset policy = config.autoOffsetReset();
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
-            assignment.seek(partition, AssignedPartition.startOf(policy));
+            partition.failure(failure);
+            // Every record of a recreated topic is new to a running consumer.
+            assignment.seek(
+                    partition,
+                    Fetcher.isOtherTopic(failure) ? AssignedPartition.BEGINNING : AssignedPartition.startOf(policy));
         } else if (resets && failure instanceof RecordsLostException lost) {
+            partition.failure(failure);
             assignment.seek(partition, lost.fromOffset());
         } else if (failure instanceof AuthenticationException || failure instanceof AuthorizationException) {
             // The fetcher reports it again for as long as it lasts.
@@ -150,6 +156,9 @@ final class ChunkReader {
             return false;
         }
         source.failure(null);
+        source.position();
+        source.seen().useTopic(chunk.topicId());
+        handlerFailed = false;
         final int deliveredBefore = deliveredCount;
         try {
             while (chunk.readIndex() < chunk.length()) {
@@ -160,6 +169,10 @@ final class ChunkReader {
             }
             return true;
         } catch (InvalidBatchException | InternalError e) {
+            // An InternalError in a handler that reads a mapped segment is an I/O error of that segment.
+            if (handlerFailed && !(e instanceof InternalError && inPlace && !chunk.isPooled())) {
+                throw e;
+            }
             if (deliveredCount > 0) {
                 return false;
             }
@@ -201,6 +214,7 @@ final class ChunkReader {
                 return true;
             }
             batch.ensureValid();
+            source.seen().add(batch.leaderEpoch(), batch.baseOffset(), batch.nextOffset());
             cursor = batch.isControl() ? null : batch.records();
         }
         if (cursor != null && !deliverRecords(chunk, cursor, handler)) {
@@ -239,10 +253,15 @@ final class ChunkReader {
         final AssignedPartition source = chunk.source();
         final long from = source.position();
         final int epoch = batch.leaderEpoch();
-        final RecordView record = view.at(source, cursor);
+        final RecordView record = view.at(source, cursor, epoch);
         while (cursor.next()) {
             if (cursor.offset() >= from) {
-                handler.onRecord(record);
+                try {
+                    handler.onRecord(record);
+                } catch (InvalidBatchException | InternalError e) {
+                    handlerFailed = true;
+                    throw e;
+                }
                 deliveredCount++;
                 if (!chunk.isStale()) {
                     source.advance(cursor.offset() + 1, epoch);

@@ -8,16 +8,11 @@ import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.RecordHandler;
-import io.tidemark.client.RecordHeader;
-import io.tidemark.client.RecordPosition;
-import io.tidemark.client.RecordView;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.log.HeaderCursor;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -36,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import org.agrona.LangUtil;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +59,7 @@ final class ClientConsumer implements Consumer {
     private volatile @Nullable Thread lastPoller;
     private boolean polling;
     private boolean lastPollFailed;
+    private @Nullable Throwable deferredFailure;
     private long repeatFailureAtNs;
 
     // Client thread only.
@@ -92,6 +89,9 @@ final class ClientConsumer implements Consumer {
                 : Arrays.stream(partitions).sorted();
         assignManually(
                 numbers.mapToObj(number -> new TopicPartition(topic, number)).toList());
+        if (partitions.length == 0) {
+            assignment.coversTopic(topic);
+        }
     }
 
     @Override
@@ -159,13 +159,17 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public void commit() {
-        commit(assignment.positions());
+        waits.checkMayBlock();
+        awaitCommit(commitAsync());
     }
 
     @Override
     public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
         waits.checkMayBlock();
-        final CompletableFuture<?> result = commitAsync(offsets);
+        awaitCommit(commitAsync(offsets));
+    }
+
+    private void awaitCommit(CompletableFuture<?> result) {
         try {
             waits.get(result, "a commit");
         } catch (TidemarkException e) {
@@ -177,7 +181,7 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync() {
-        return group().commit(assignment.positions());
+        return group().commitPositions();
     }
 
     @Override
@@ -244,11 +248,11 @@ final class ClientConsumer implements Consumer {
     @Override
     public void seekToTime(Instant time) {
         final long timestamp = Math.max(0, TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, time)));
-        lookUp(
-                        assignment.names(),
-                        name -> timestamp,
-                        at -> at.found() == null ? at.end() : at.found().offset())
-                .forEach((name, offset) -> seek(name, offset));
+        lookUp(assignment.names(), name -> timestamp, at -> at)
+                .forEach((name, at) -> assignment.seek(
+                        assignment.get(name),
+                        at.found() == null ? at.end() : at.found().offset(),
+                        at.topicId()));
     }
 
     @Override
@@ -328,6 +332,12 @@ final class ClientConsumer implements Consumer {
         return resolve(assignment.get(topic, partition), waits.requestDeadlineNs());
     }
 
+    @Override
+    public OffsetAndMetadata positionWithEpoch(TopicPartition partition) {
+        final long offset = position(partition);
+        return new OffsetAndMetadata(offset, assignment.get(partition).epoch(), "");
+    }
+
     private long resolve(AssignedPartition partition, long deadlineNs) {
         if (partition.position() < 0) {
             final String where = "topic=" + partition.topic() + ", partition=" + partition.partition();
@@ -351,28 +361,25 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public List<ConsumedRecord> poll(Duration timeout) {
-        final List<ConsumedRecord> records = new ArrayList<>();
-        poll(
-                timeout,
-                record -> records.add(new ConsumedRecord(
-                        new RecordPosition(record.topic(), record.partition(), record.offset()),
-                        record.timestamp(),
-                        record.key(),
-                        record.value(),
-                        headersOf(record))));
-        return records;
+        final RecordList list = new RecordList(chunks);
+        try {
+            poll(timeout, list);
+        } catch (Throwable e) {
+            if (list.records().isEmpty()) {
+                throw e;
+            }
+            // The positions are already past these records, so they must reach the caller.
+            deferredFailure = e;
+        }
+        return list.records();
     }
 
-    private static List<RecordHeader> headersOf(RecordView record) {
-        if (record.headersCount() == 0) {
-            return List.of();
+    private void throwDeferredFailure() {
+        final Throwable failure = deferredFailure;
+        if (failure != null) {
+            deferredFailure = null;
+            LangUtil.rethrowUnchecked(failure);
         }
-        final List<RecordHeader> headers = new ArrayList<>();
-        final HeaderCursor cursor = record.headers();
-        while (cursor.next()) {
-            headers.add(new RecordHeader(cursor.key(), cursor.value()));
-        }
-        return headers;
     }
 
     @Override
@@ -385,6 +392,9 @@ final class ClientConsumer implements Consumer {
         polling = true;
         lastPoller = Thread.currentThread();
         try {
+            chunks.checkOpen();
+            throwDeferredFailure();
+            assignment.warnOfAddedPartitions();
             final int count = pollUntil(Deadlines.after(clock.nanoTime(), timeoutNs), handler);
             lastPollFailed = false;
             return count;
@@ -434,6 +444,15 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public void close() {
+        close(true);
+    }
+
+    @Override
+    public void closeWithoutCommit() {
+        close(false);
+    }
+
+    private void close(boolean mayCommit) {
         if (closed.getAndSet(true)) {
             return;
         }
@@ -442,6 +461,7 @@ final class ClientConsumer implements Consumer {
             // Another thread may still be processing the records of its last poll, so those must not be committed.
             final Thread poller = lastPoller;
             if (group != null
+                    && mayCommit
                     && chunks.isOpen()
                     && (poller == null || poller == Thread.currentThread() || !poller.isAlive())) {
                 waits.clearWakeup();

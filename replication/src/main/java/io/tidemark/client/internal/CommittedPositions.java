@@ -1,7 +1,7 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.OffsetAndMetadata;
-import io.tidemark.client.OffsetReset;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
@@ -13,22 +13,29 @@ import java.util.Map;
 
 /** Starts newly assigned partitions at the group's committed offsets. Client thread only. */
 final class CommittedPositions {
+    private static final long RETRY_NS = 200_000_000L;
+
     private final GroupRequests requests;
+    private final GroupStarts starts;
     private final Fetcher fetcher;
     private final Metadata metadata;
-    private final long fallback;
     /** A reply is valid only for partitions that were assigned before the request: others may have committed since. */
     private final List<AssignedPartition> asked = new ArrayList<>();
 
-    CommittedPositions(GroupRequests requests, Fetcher fetcher, Metadata metadata, OffsetReset reset) {
+    private long nowNs;
+    private long askAtNs;
+
+    CommittedPositions(GroupRequests requests, GroupStarts starts, Fetcher fetcher, ClientAgent.Context context) {
         this.requests = requests;
+        this.starts = starts;
         this.fetcher = fetcher;
-        this.metadata = metadata;
-        this.fallback = AssignedPartition.startOf(reset);
+        this.metadata = context.metadata();
+        this.askAtNs = context.clock().nanoTime();
     }
 
-    void tick() {
-        if (!asked.isEmpty()) {
+    void tick(long now) {
+        nowNs = now;
+        if (!asked.isEmpty() || !Deadlines.passed(now, askAtNs)) {
             return;
         }
         final List<AssignedPartition> partitions = fetcher.partitions();
@@ -49,22 +56,47 @@ final class CommittedPositions {
 
     private void apply(GroupReply reply) {
         final Map<TopicPartition, OffsetAndMetadata> offsets = GroupRequests.currentOffsets(reply, metadata.view());
+        final List<AssignedPartition> unstarted = new ArrayList<>();
         for (AssignedPartition partition : asked) {
             if (!partition.wantsCommittedOffset()) {
                 continue;
             }
-            final OffsetAndMetadata committed =
-                    offsets.get(new TopicPartition(partition.topic(), partition.partition()));
+            final OffsetAndMetadata committed = offsets.get(partition.name());
             if (reply.code() != ErrorCode.NONE) {
                 fetcher.onError(partition, reply.code(), reply.message());
             } else if (committed == null && isHidden(partition, reply)) {
                 fetcher.onTopicDenied(partition);
+            } else if (committed == null && starts.isNeeded(partition.name())) {
+                unstarted.add(partition);
             } else if (committed == null) {
-                partition.fetchedTo(fallback);
+                partition.fetchedTo(wasRecreated(partition, reply) ? AssignedPartition.BEGINNING : partition.start());
             } else {
                 fetcher.startAt(partition, committed.offset(), committed.leaderEpoch());
             }
         }
+        if (!unstarted.isEmpty()) {
+            commitStarts(unstarted);
+        }
+    }
+
+    private void commitStarts(List<AssignedPartition> partitions) {
+        askAtNs = Deadlines.after(nowNs, RETRY_NS);
+        starts.commit(partitions.stream().map(AssignedPartition::name).toList(), (reply, failure) -> {
+            // A member that was removed loses its partitions in the next poll.
+            if (failure != null && !(failure instanceof CommitFailedException)) {
+                partitions.stream()
+                        .filter(AssignedPartition::wantsCommittedOffset)
+                        .forEach(partition -> fetcher.onError(partition, reply.code(), reply.message()));
+            }
+        });
+    }
+
+    /** Returns whether a start at the end would skip a topic that replaced the one that the group was reading. */
+    private static boolean wasRecreated(AssignedPartition partition, GroupReply reply) {
+        return partition.start() == AssignedPartition.END
+                && reply.offsets().stream()
+                        .anyMatch(offset -> offset.topic().equals(partition.topic())
+                                && !offset.topicId().equals(partition.fetchTopicId()));
     }
 
     private static boolean isHidden(AssignedPartition partition, GroupReply reply) {

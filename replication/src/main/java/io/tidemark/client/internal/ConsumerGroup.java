@@ -5,27 +5,16 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.TopicDescription;
-import io.tidemark.client.UnknownTopicException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.GroupCodec;
-import io.tidemark.wire.GroupOffset;
-import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ConsumerGroup {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumerGroup.class);
-    private static final int METADATA_BYTES_MAX = 4096;
 
     private final ConsumerConfig config;
     private final ClientAgent.Context context;
@@ -43,6 +31,8 @@ final class ConsumerGroup {
     private final Fetcher fetcher;
     private final GroupRequests requests;
     private final GroupMember member;
+    private final GroupStarts starts;
+    private final GroupCommits commits;
     private final CommittedPositions positions;
     private Set<String> topics = Set.of();
     private ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {};
@@ -66,8 +56,10 @@ final class ConsumerGroup {
         this.assignment = assignment;
         this.fetcher = fetcher;
         this.requests = new GroupRequests(Objects.requireNonNull(config.groupId()), context);
-        this.member = new GroupMember(config, context, requests, chunks);
-        this.positions = new CommittedPositions(requests, fetcher, context.metadata(), config.autoOffsetReset());
+        this.starts = new GroupStarts(context, requests, config.autoOffsetReset());
+        this.commits = new GroupCommits(context, assignment, fetcher, requests);
+        this.member = new GroupMember(config, context, requests, starts, chunks);
+        this.positions = new CommittedPositions(requests, starts, fetcher, context);
         this.autoCommitAtNs = context.clock().nanoTime();
     }
 
@@ -92,7 +84,11 @@ final class ConsumerGroup {
             pausedBeforeRebalance = Set.of();
             mustJoin = false;
             join++;
-            context.agent().execute(member::leave);
+            assignment.replace(List.of());
+            context.agent().execute(() -> {
+                member.leave();
+                starts.clear();
+            });
         }
     }
 
@@ -175,14 +171,14 @@ final class ConsumerGroup {
         } finally {
             releasing = false;
             pausedBeforeRebalance = assignment.paused();
-            assignment.replace(List.of());
+            assignment.revoke();
         }
     }
 
     /** Commits the positions, if automatic commits are enabled. */
     void autoCommit() {
         if (config.enableAutoCommit()) {
-            final var unused = commit(assignment.positions()).whenComplete((offsets, failure) -> {
+            final var unused = commitPositions().whenComplete((offsets, failure) -> {
                 if (failure != null) {
                     LOG.warn(
                             "an automatic commit failed, so records may be read again: {}",
@@ -192,12 +188,17 @@ final class ConsumerGroup {
         }
     }
 
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitPositions() {
+        return commits.positions(sender());
+    }
+
+    private Membership sender() {
+        return topics.isEmpty() ? Membership.NONE : membership;
+    }
+
     /** Takes ownership of the map. */
     CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        checkSizes(offsets);
-        if (offsets.isEmpty()) {
-            return CompletableFuture.completedFuture(offsets);
-        }
+        GroupCommits.checkSizes(offsets);
         if (!topics.isEmpty() && !assignment.names().containsAll(offsets.keySet())) {
             return CompletableFuture.failedFuture(new CommitFailedException(
                     ErrorCode.ILLEGAL_GENERATION,
@@ -205,72 +206,21 @@ final class ConsumerGroup {
                             + offsets.keySet() + ", assigned=" + assignment.names(),
                     false));
         }
-        final Membership sender = topics.isEmpty() ? Membership.NONE : membership;
-        return request(
-                () -> new GroupRequest.Commit(requests.group(), sender, withTopicIds(offsets)), reply -> offsets);
-    }
-
-    static void checkSizes(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        if (offsets.size() > GroupCodec.ELEMENTS_MAX) {
-            throw new IllegalArgumentException(
-                    "too many offsets in one commit: count=" + offsets.size() + ", max=" + GroupCodec.ELEMENTS_MAX);
-        }
-        offsets.forEach((name, offset) -> {
-            final int bytes = offset.metadata().getBytes(StandardCharsets.UTF_8).length;
-            if (bytes > METADATA_BYTES_MAX) {
-                throw new TidemarkException(
-                        ErrorCode.OFFSET_METADATA_TOO_LARGE,
-                        "offset metadata is too large: partition=" + name + ", bytes=" + bytes + ", max="
-                                + METADATA_BYTES_MAX,
-                        null);
-            }
-        });
-    }
-
-    /** Prefers the id of the topic that was read, so that a recreated one inherits no position. Client thread only. */
-    private List<GroupOffset> withTopicIds(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        final Map<TopicPartition, UUID> read = new HashMap<>();
-        for (AssignedPartition partition : fetcher.partitions()) {
-            if (partition.fetchTopicId() != null) {
-                read.put(new TopicPartition(partition.topic(), partition.partition()), partition.fetchTopicId());
-            }
-        }
-        final List<GroupOffset> result = new ArrayList<>();
-        offsets.forEach((name, at) -> {
-            final TopicDescription topic = context.metadata().view().topic(name.topic());
-            if (topic == null) {
-                throw new UnknownTopicException("cannot commit for an unknown topic: topic=" + name.topic());
-            }
-            final UUID id = read.getOrDefault(name, topic.topicId());
-            result.add(
-                    new GroupOffset(name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata()));
-        });
-        return result;
+        return commits.explicit(sender(), offsets);
     }
 
     /** Reads the group's offsets for the topics that the client knows. */
     CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> committed() {
-        return request(
-                () -> new GroupRequest.FetchOffsets(requests.group()),
-                reply -> GroupRequests.currentOffsets(reply, context.metadata().view()));
-    }
-
-    /** Both functions run on the client thread. */
-    private <T> CompletableFuture<T> request(Supplier<GroupRequest> request, Function<GroupReply, T> resultOf) {
-        final CompletableFuture<T> result = new CompletableFuture<>();
-        context.agent().execute(() -> {
-            try {
-                requests.enqueue(request.get(), (reply, failure) -> {
+        final CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> result = new CompletableFuture<>();
+        context.agent()
+                .execute(() -> requests.enqueue(new GroupRequest.FetchOffsets(requests.group()), (reply, failure) -> {
                     if (failure == null) {
-                        result.complete(resultOf.apply(reply));
+                        result.complete(GroupRequests.currentOffsets(
+                                reply, context.metadata().view()));
                     } else {
                         result.completeExceptionally(failure);
                     }
-                });
-            } catch (TidemarkException e) {
-                result.completeExceptionally(e);
-            }
-        });
+                }));
         return result;
     }
 
@@ -280,7 +230,7 @@ final class ConsumerGroup {
         member.tick(nowNs);
         // After the member, so that a deleted topic causes a rebalance before it causes a failure.
         final int sent = fetcher.tick(nowNs);
-        positions.tick();
+        positions.tick(nowNs);
         requests.startCall();
         return sent;
     }

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 final class CurrentRecord implements RecordView {
     private AssignedPartition source = new AssignedPartition("", 0);
     private @Nullable RecordCursor cursor;
+    private int leaderEpoch;
 
-    CurrentRecord at(AssignedPartition partition, RecordCursor record) {
+    CurrentRecord at(AssignedPartition partition, RecordCursor record, int epoch) {
+        leaderEpoch = epoch;
         source = partition;
         cursor = record;
         return this;
@@ -38,6 +40,11 @@ final class CurrentRecord implements RecordView {
     @Override
     public long offset() {
         return cursor().offset();
+    }
+
+    @Override
+    public int leaderEpoch() {
+        return leaderEpoch;
     }
 
     @Override

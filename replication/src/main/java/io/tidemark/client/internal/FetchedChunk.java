@@ -2,6 +2,7 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.LogSlice;
+import java.util.UUID;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ final class FetchedChunk {
 
     private final AssignedPartition source;
     private final int generation;
+    private final @Nullable UUID topicId;
     private final UnsafeBuffer buffer;
     private final int length;
     private final @Nullable TidemarkException failure;
@@ -34,6 +36,7 @@ final class FetchedChunk {
             @Nullable LogSlice lease) {
         this.source = source;
         this.generation = source.fetchGeneration();
+        this.topicId = source.fetchTopicId();
         this.buffer = buffer;
         this.length = length;
         this.failure = failure;
@@ -58,6 +61,11 @@ final class FetchedChunk {
 
     AssignedPartition source() {
         return source;
+    }
+
+    @Nullable
+    UUID topicId() {
+        return topicId;
     }
 
     /** Whether a seek or a new assignment has made the chunk obsolete. Consumer thread only. */

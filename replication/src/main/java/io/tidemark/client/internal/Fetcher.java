@@ -266,22 +266,43 @@ final class Fetcher {
         return true;
     }
 
+    /** Returns whether the failure says that the position belongs to no existing topic, as after a recreation. */
+    static boolean isOtherTopic(@Nullable TidemarkException failure) {
+        return failure instanceof OffsetOutOfRangeException outside && outside.logStartOffset() < 0;
+    }
+
     /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
     void startAt(AssignedPartition partition, long offset, int epoch) {
-        partition.fetchedEpochs().add(epoch, offset);
+        if (offset > 0) {
+            partition.fetchedEpochs().add(epoch, offset - 1);
+        }
+        partition.fetchLacksEpoch(epoch < 0 && offset > 0);
         partition.fetchResolved(offset);
         chunks.signal();
+    }
+
+    /** Starts at an offset where no record can be read yet, so that only a lookup can provide an epoch. */
+    private void startAtEnd(AssignedPartition partition, long offset) {
+        final int generation = partition.fetchGeneration();
+        partition.fetchBegun();
+        final var unused = EpochSearch.epochBefore(context, partition.name(), offset)
+                .thenAccept(epoch -> {
+                    if (partition.fetchEnded(generation)) {
+                        partition.fetchedEpochs().clear();
+                        startAt(partition, offset, epoch);
+                        partition.fetchLacksEpoch(false);
+                    }
+                });
     }
 
     private void onOffsets(AssignedPartition partition, Frame frame) {
         final OffsetsReplyDecoder reply =
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
-        if (code == ErrorCode.NONE) {
-            startAt(
-                    partition,
-                    partition.fetchOffset() == AssignedPartition.END ? reply.endOffset() : reply.logStartOffset(),
-                    FetchedEpochs.NO_EPOCH);
+        if (code == ErrorCode.NONE && partition.fetchOffset() == AssignedPartition.END) {
+            startAtEnd(partition, reply.endOffset());
+        } else if (code == ErrorCode.NONE) {
+            startAt(partition, reply.logStartOffset(), FetchedEpochs.NO_EPOCH);
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
             onTopicDenied(partition);
         } else {
@@ -299,19 +320,26 @@ final class Fetcher {
         if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
-            stop(
-                    partition,
-                    new RecordsLostException(
-                            partition.topic(),
-                            partition.partition(),
-                            partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()),
-                            partition.fetchOffset()));
+            onDiverged(partition, partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
         } else if (frame.payloadLength() > 0 || frame.lease() != null) {
             take(partition, frame, sentNs);
+        } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == reply.highWatermark()) {
+            startAtEnd(partition, partition.fetchOffset());
         } else {
             partition.fetchedTo(partition.fetchOffset());
+        }
+    }
+
+    private void onDiverged(AssignedPartition partition, long from) {
+        if (partition.fetchSkipped(from)) {
+            // Everything that was read is intact; its epoch merely ended before the offset of a forward seek.
+            partition.fetchAfter(List.of());
+        } else {
+            stop(
+                    partition,
+                    new RecordsLostException(partition.topic(), partition.partition(), from, partition.fetchOffset()));
         }
     }
 
@@ -334,9 +362,12 @@ final class Fetcher {
         }
         final int bytes = lease == null ? frame.payloadLength() : lease.length();
         context.agent().metrics().onFetched(bytes, context.clock().nanoTime() - sentNs);
+        // Before the fetch offset moves, because the copy can fail for lack of memory.
+        final FetchedChunk chunk = lease == null ? copy(partition, frame) : FetchedChunk.leased(partition, lease);
+        partition.fetchLacksEpoch(false);
         partition.fetchedTo(next);
         partition.chunks().incrementAndGet();
-        chunks.add(lease == null ? copy(partition, frame) : FetchedChunk.leased(partition, lease));
+        chunks.add(chunk);
     }
 
     private FetchedChunk copy(AssignedPartition partition, Frame frame) {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** One admin call for consumer groups. Its requests share a deadline. */
@@ -94,7 +95,30 @@ final class GroupAdmin {
     }
 
     void alterOffsets(String group, Map<TopicPartition, OffsetAndMetadata> offsets) {
-        change(new GroupRequest.Commit(checkId(group), GroupRequest.Membership.NONE, withTopicIds(offsets)));
+        change(new GroupRequest.Commit(
+                checkId(group), GroupRequest.Membership.NONE, withEpochs(withTopicIds(offsets))));
+    }
+
+    /** Adds the leader epochs that are missing and available, so that the group can detect a later loss. */
+    private List<GroupOffset> withEpochs(List<GroupOffset> offsets) {
+        if (Deadlines.left(context.clock().nanoTime(), deadlineNs) < 2 * EpochSearch.TIMEOUT_NS) {
+            return offsets;
+        }
+        final CompletableFuture<List<CompletableFuture<GroupOffset>>> started = new CompletableFuture<>();
+        context.agent()
+                .execute(() ->
+                        started.complete(offsets.stream().map(this::withEpoch).toList()));
+        return context.agent().await(started).stream()
+                .map(context.agent()::await)
+                .toList();
+    }
+
+    private CompletableFuture<GroupOffset> withEpoch(GroupOffset at) {
+        return at.leaderEpoch() >= 0
+                ? CompletableFuture.completedFuture(at)
+                : EpochSearch.epochBefore(context, new TopicPartition(at.topic(), at.partition()), at.offset())
+                        .thenApply(epoch -> new GroupOffset(
+                                at.topic(), at.topicId(), at.partition(), at.offset(), epoch, at.metadata()));
     }
 
     void deleteOffsets(String group, Collection<TopicPartition> partitions) {
@@ -108,7 +132,7 @@ final class GroupAdmin {
     }
 
     private List<GroupOffset> withTopicIds(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        ConsumerGroup.checkSizes(offsets);
+        GroupCommits.checkSizes(offsets);
         final Map<String, Integer> highest = new HashMap<>();
         offsets.keySet().forEach(name -> highest.merge(name.topic(), name.partition(), Math::max));
         final Map<String, UUID> ids = new HashMap<>();

@@ -63,6 +63,7 @@ final class GroupMember {
     private final GroupRequests requests;
     private final ChunkQueue chunks;
     private final WatchedTopics watched;
+    private final GroupStarts starts;
     private final String instanceId;
     private final long heartbeatNs;
     private final long maxPollNs;
@@ -83,9 +84,15 @@ final class GroupMember {
     private long joinAtNs;
     private long warnAtNs;
 
-    GroupMember(ConsumerConfig config, ClientAgent.Context context, GroupRequests requests, ChunkQueue chunks) {
+    GroupMember(
+            ConsumerConfig config,
+            ClientAgent.Context context,
+            GroupRequests requests,
+            GroupStarts starts,
+            ChunkQueue chunks) {
         this.config = config;
         this.requests = requests;
+        this.starts = starts;
         this.chunks = chunks;
         this.instanceId = Objects.requireNonNullElse(config.groupInstanceId(), "");
         this.heartbeatNs = Math.min(
@@ -165,7 +172,9 @@ final class GroupMember {
             onReply(reply);
         }
         if (state == State.PREPARING && watched.isFresh() && requests.isIdle() && Deadlines.passed(now, joinAtNs)) {
-            sendJoin();
+            if (starts.prepare(topics)) {
+                sendJoin();
+            }
         } else if (state == State.ASSIGNING && watched.isFresh()) {
             watched.remember();
             sendSync(RangeAssignor.assign(members, watched::partitionCount));
@@ -231,6 +240,7 @@ final class GroupMember {
             publish(new Lost(join, null));
             return;
         }
+        starts.markMissingTopics(nowNs);
         if (watched.hasChanged(nowNs)) {
             revoke();
         }
@@ -345,6 +355,7 @@ final class GroupMember {
         if (partitions.stream().allMatch(name -> topics.contains(name.topic()))) {
             state = State.STABLE;
             heartbeatAtNs = Deadlines.after(nowNs, heartbeatNs);
+            starts.onAssigned(membership(), partitions, nowNs);
             publish(new Assigned(join, membership(), partitions));
         } else {
             // The assignment is for an earlier subscription. Leaving forces a rebalance.

@@ -10,6 +10,7 @@ import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Membership;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +32,11 @@ final class GroupRequests {
         void onDone(GroupReply reply, @Nullable TidemarkException failure);
     }
 
-    private record Queued(GroupRequest request, List<Callback> callbacks) {
+    /** A request, or else a commit whose offsets are computed when it reaches the head of the queue. */
+    private record Queued(
+            GroupRequest request,
+            @Nullable Supplier<CompletableFuture<List<GroupOffset>>> offsets,
+            List<Callback> callbacks) {
         void finish(GroupReply reply, @Nullable TidemarkException failure) {
             callbacks.forEach(callback -> callback.onDone(reply, failure));
         }
@@ -43,6 +50,9 @@ final class GroupRequests {
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
     /** The call for the head of the queue. */
     private @Nullable GroupCall call;
+
+    /** The computation of the offsets for the head of the queue. */
+    private @Nullable CompletableFuture<List<GroupOffset>> preparing;
 
     private @Nullable TidemarkException ended;
 
@@ -69,17 +79,27 @@ final class GroupRequests {
         }
         final Queued last = queue.size() > 1 ? queue.getLast() : null;
         if (last != null
+                && last.offsets == null
                 && last.request instanceof GroupRequest.Commit earlier
                 && request instanceof GroupRequest.Commit later
                 && earlier.member().equals(later.member())
                 && earlier.offsets().size() + later.offsets().size() <= GroupCodec.ELEMENTS_MAX) {
             // Merging keeps the queue short when commits are made faster than they are replicated.
             queue.removeLast();
-            queue.add(new Queued(merge(earlier, later), last.callbacks));
+            queue.add(new Queued(merge(earlier, later), null, last.callbacks));
         } else {
-            queue.add(new Queued(request, new ArrayList<>()));
+            queue.add(new Queued(request, null, new ArrayList<>()));
         }
         queue.getLast().callbacks.add(callback);
+    }
+
+    /** Enqueues a commit whose offsets need other requests. Later requests wait for it. No offsets mean success. */
+    void enqueueCommit(Membership sender, Supplier<CompletableFuture<List<GroupOffset>>> offsets, Callback callback) {
+        if (ended != null) {
+            callback.onDone(GroupReply.of(ended.reason(), ""), ended);
+        } else {
+            queue.add(new Queued(new GroupRequest.Commit(group, sender, List.of()), offsets, List.of(callback)));
+        }
     }
 
     private GroupRequest merge(GroupRequest.Commit earlier, GroupRequest.Commit later) {
@@ -102,8 +122,25 @@ final class GroupRequests {
     }
 
     void startCall() {
-        if (call == null && !queue.isEmpty()) {
-            call = start(queue.getFirst().request, 0);
+        while (call == null && !queue.isEmpty()) {
+            final Queued head = queue.getFirst();
+            if (head.offsets == null || !(head.request instanceof GroupRequest.Commit commit)) {
+                call = start(head.request, 0);
+                return;
+            }
+            final CompletableFuture<List<GroupOffset>> offsets = preparing == null ? head.offsets.get() : preparing;
+            preparing = offsets.isDone() ? null : offsets;
+            if (preparing != null) {
+                return;
+            }
+            if (offsets.isCompletedExceptionally()) {
+                final GroupReply reply = replyOf(offsets.thenApply(unused -> GroupReply.OK));
+                queue.remove().finish(reply, new TidemarkException(reply.code(), describe(reply), null));
+            } else if (offsets.join().isEmpty()) {
+                queue.remove().finish(GroupReply.OK, null);
+            } else {
+                call = start(new GroupRequest.Commit(group, commit.member(), offsets.join()), 0);
+            }
         }
     }
 
@@ -144,9 +181,14 @@ final class GroupRequests {
 
     /** Returns the reply of a completed request, with a failure turned into its code and message. */
     static GroupReply replyOf(CompletableFuture<GroupReply> result) {
-        return result.exceptionally(failure -> GroupReply.of(
-                        failure instanceof TidemarkException known ? known.reason() : ErrorCode.INTERNAL,
-                        String.valueOf(failure.getMessage())))
+        return result.exceptionally(thrown -> {
+                    final Throwable failure = thrown instanceof CompletionException && thrown.getCause() != null
+                            ? thrown.getCause()
+                            : thrown;
+                    return GroupReply.of(
+                            failure instanceof TidemarkException known ? known.reason() : ErrorCode.INTERNAL,
+                            String.valueOf(failure.getMessage()));
+                })
                 .join();
     }
 

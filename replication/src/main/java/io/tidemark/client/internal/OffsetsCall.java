@@ -12,25 +12,43 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a partition's leader for the bounds of its log, and optionally for the first record at or after a time. */
+/**
+ * Asks a partition's leader for the bounds of its log, and optionally for the first record at or after a time
+ * or the end of an epoch.
+ */
 final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     static final long NO_TIMESTAMP = -1;
 
-    /** {@code found} is null if no time was given, or all committed records are older. */
-    record Offsets(long start, long end, @Nullable OffsetAndTimestamp found) {}
+    /** {@code found} is null if nothing was searched for, or all committed records are older than the time. */
+    record Offsets(
+            UUID topicId, long start, long end, @Nullable OffsetAndTimestamp found, int foundEpoch) {}
 
     private final TopicPartition name;
     private final long timestamp;
+    private final int epoch;
     private final Metadata metadata;
     private final LeaderRoute route = LeaderRoute.forReads();
 
     OffsetsCall(TopicPartition name, long timestamp, Metadata metadata, long deadlineNs) {
+        this(name, timestamp, FetchedEpochs.NO_EPOCH, metadata, deadlineNs);
+    }
+
+    OffsetsCall(TopicPartition name, long timestamp, int epoch, Metadata metadata, long deadlineNs) {
         super("offset lookup for " + name, deadlineNs);
         this.name = name;
         this.timestamp = timestamp;
+        this.epoch = epoch;
         this.metadata = metadata;
+    }
+
+    /** Starts a call for the bounds alone. Client thread only. */
+    static CompletableFuture<Offsets> bounds(ClientAgent.Context context, TopicPartition name, long deadlineNs) {
+        return context.calls()
+                .add(new OffsetsCall(name, NO_TIMESTAMP, context.metadata(), deadlineNs))
+                .result();
     }
 
     @Override
@@ -45,7 +63,7 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
 
     @Override
     int sinceVersion() {
-        return timestamp < 0 ? 0 : 1;
+        return timestamp < 0 && epoch < 0 ? 0 : 1;
     }
 
     @Override
@@ -62,7 +80,8 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(name.partition())
                 .leaderEpoch(route.leaderEpoch())
-                .findTimestamp(timestamp);
+                .findTimestamp(timestamp)
+                .findEpoch(epoch);
     }
 
     @Override
@@ -72,11 +91,13 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
             complete(new Offsets(
+                    Objects.requireNonNull(route.topicId()),
                     reply.logStartOffset(),
                     reply.endOffset(),
                     reply.foundOffset() < 0
                             ? null
-                            : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp())));
+                            : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp()),
+                    reply.foundEpoch()));
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
             fail(metadata.denial(Right.DESCRIBE, ResourceType.TOPIC, name.topic()));
         } else if (code.retriable() || code == ErrorCode.INTERNAL) {
