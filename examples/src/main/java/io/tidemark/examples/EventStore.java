@@ -80,8 +80,7 @@ public final class EventStore implements AutoCloseable {
                     .createTopic(NewTopic.builder(ACCOUNT.topic())
                             .partitions(1)
                             .replicationFactor(3)
-                            .setting("retention.ms", "-1")
-                            .setting("retention.bytes", "-1")
+                            .setting("cleanup.policy", "none")
                             .build());
             try (var account = new EventStore(client)) {
                 account.change(DEPOSIT);
