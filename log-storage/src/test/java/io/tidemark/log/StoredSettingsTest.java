@@ -128,7 +128,7 @@ class StoredSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"checkpoint", "gaps", "replica"})
+    @ValueSource(strings = {"checkpoint", "gaps", "replica", "kafka", "broker"})
     void shouldNotTrimADirectoryWithoutSettingsThatShowsASign(String sign) throws IOException {
         table.open(disk, DATA);
         table.append("a=1", "b=1", "b=2");
@@ -138,6 +138,12 @@ class StoredSettingsTest {
             table.store.saveReplicaMetadata(PARTITION, ID, "version=1\n");
         }
         table.close();
+        if (sign.equals("kafka")) {
+            SmallFile.replace(disk, DATA.resolve("cleaner-offset-checkpoint"), "0\n1\ntable 0 3\n");
+        } else if (sign.equals("broker")) {
+            final Path meta = DATA.resolve("meta.properties");
+            SmallFile.replace(disk, meta, SmallFile.read(disk, meta) + "cluster.id=c\nnode.id=1\n");
+        }
         disk.delete(FILE);
         if (!sign.equals("checkpoint")) {
             disk.delete(FILE.resolveSibling(CleanerCheckpoint.FILE_NAME));

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +71,21 @@ class CompactedLogCommandTest {
         assertTrue(CommandRun.of("log", "verify", data.toString())
                 .out()
                 .contains("offsets are missing before the segment"));
+    }
+
+    @Test
+    void shouldAcceptGapsCopiedByAReplicaThatDoesNotCompact(@TempDir Path source) {
+        try (Log leader = Log.openSingleWriter(source, CONFIG);
+                Log follower = Log.openSingleWriter(data, LogConfig.defaults())) {
+            fill(leader);
+            leader.compact();
+            leader.forEachBatch(0, Long.MAX_VALUE, batch -> {
+                byte[] copy = new byte[batch.sizeInBytes()];
+                batch.buffer().getBytes(batch.index(), copy);
+                follower.appendReplicated(new UnsafeBuffer(copy), 0, copy.length, batch.leaderEpoch());
+            });
+        }
+        assertValid();
     }
 
     @Test

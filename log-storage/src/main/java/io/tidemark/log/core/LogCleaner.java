@@ -49,11 +49,10 @@ public final class LogCleaner {
      * Asks for all records to be compacted that may be, and returns whether there are any. Rolls the active segment if
      * it is among them, or larger than {@code activeBytesMax}.
      */
-    public boolean force(long activeBytesMax, long nowMs) {
+    public boolean force(LogFacts facts, long activeBytesMax, long nowMs) {
         if (!isEnabled(nowMs)) {
             return false;
         }
-        final LogFacts facts = retention.facts(nowMs);
         final int active = facts.segmentCount() - 1;
         final int count = compactableSegments(facts, nowMs);
         wantedBelow = count > active ? facts.endOffset() : facts.baseOffset(count);

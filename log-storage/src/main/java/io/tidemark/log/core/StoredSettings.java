@@ -4,11 +4,14 @@ import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.recovery.CleanerCheckpoint;
 import io.tidemark.log.recovery.ReplicaMetadataFile;
 import io.tidemark.log.recovery.SettingsFile;
+import io.tidemark.log.recovery.SmallFile;
+import io.tidemark.log.recovery.StoreFiles;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -24,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoredSettings {
     private static final long SCAN_OFFSETS = 10_000;
+    private static final String KAFKA_CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
+    /** Kafka's cleaner sets this attribute in a batch whose tombstones it will remove. */
+    private static final int DELETE_HORIZON_MASK = 0x40;
+
     private static final long RETRY_MS = 1_000;
     /** Replaces a corrupt file. The policy is left out, because it is unknown. */
     private static final Map<String, String> KEEP_ALL = withoutPolicy(LogConfig.builder()
@@ -73,7 +80,8 @@ public final class StoredSettings {
             }
             // A corrupt file and a broker's directory stay as they are until the application sets something.
             final boolean isNothingSet = given.explicitSettings().isEmpty();
-            isUnwritten = !next.equals(stored) && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME)));
+            isUnwritten = !next.equals(stored)
+                    && !(isNothingSet && (hasFile || has(ReplicaMetadataFile.FILE_NAME) || isInBrokerDirectory()));
             if (!(mayDefer && isNothingSet && log.logEndOffset() == 0)) {
                 writeOrRetry();
             }
@@ -88,12 +96,17 @@ public final class StoredSettings {
     }
 
     /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
-    private Map<String, String> adopted(LogConfig given) {
+    private Map<String, String> adopted(LogConfig given) throws IOException {
         if ((log.logEndOffset() == 0 && !has(CleanerCheckpoint.FILE_NAME))
                 || given.explicitSettings().contains(SettingsFile.POLICY)) {
             return SettingsFile.valuesOf(given);
         }
-        if (has(CleanerCheckpoint.FILE_NAME) || has(ReplicaMetadataFile.FILE_NAME) || mayHaveGaps()) {
+        final TopicPartition name = state.partition();
+        if (has(CleanerCheckpoint.FILE_NAME)
+                || has(ReplicaMetadataFile.FILE_NAME)
+                || (given.explicitSettings().isEmpty() && isInBrokerDirectory())
+                || storeFileHas(KAFKA_CLEANER_CHECKPOINT, name.topic() + " " + name.partition() + " ")
+                || mayHaveCompactedBatches()) {
             return withoutPolicy(given);
         }
         if (given.explicitSettings().isEmpty()) {
@@ -104,21 +117,32 @@ public final class StoredSettings {
         return SettingsFile.valuesOf(given);
     }
 
-    /** Reads the batch headers up to the first offset that has no record. */
-    private boolean mayHaveGaps() {
+    private boolean isInBrokerDirectory() throws IOException {
+        return storeFileHas(StoreFiles.META, "cluster.id=");
+    }
+
+    private boolean storeFileHas(String fileName, String lineStart) throws IOException {
+        final String text =
+                SmallFile.read(state.files().fileSystem(), directory().resolveSibling(fileName));
+        return text != null && text.lines().anyMatch(line -> line.startsWith(lineStart));
+    }
+
+    /** Reads the batch headers up to the first sign of compaction. */
+    private boolean mayHaveCompactedBatches() {
         final long[] next = {log.logStartOffset()};
-        final boolean[] hasGap = {false};
+        final boolean[] hasSign = {false};
         try {
-            while (!hasGap[0] && next[0] < log.logEndOffset()) {
+            while (!hasSign[0] && next[0] < log.logEndOffset()) {
                 final long from = next[0];
                 log.forEachBatch(from, from + Math.min(SCAN_OFFSETS, log.logEndOffset() - from), batch -> {
-                    hasGap[0] |= batch.baseOffset() > next[0]
+                    hasSign[0] |= batch.baseOffset() > next[0]
+                            || (batch.attributes() & DELETE_HORIZON_MASK) != 0
                             || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
                     next[0] = batch.nextOffset();
                 });
-                hasGap[0] |= next[0] == from;
+                hasSign[0] |= next[0] == from;
             }
-            return hasGap[0];
+            return hasSign[0];
         } catch (final StorageException unreadable) {
             // A read of that batch reports the cause.
             return true;

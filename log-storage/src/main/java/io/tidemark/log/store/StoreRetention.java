@@ -85,7 +85,7 @@ public final class StoreRetention {
     /** Applies the size limit. It compacts first, and deletes nothing for bytes that compaction has yet to examine. */
     private List<RetentionDecision> capped(boolean isCompacted, long nowMs) {
         final boolean isFull = remainingBytes(decisions) > bytesMax || isRejecting;
-        if (isFull && !isCompacted && round.begin(logs, bytesMax, nowMs)) {
+        if (isFull && !isCompacted && round.begin(logs, facts, bytesMax, nowMs)) {
             return decisions;
         }
         long compactable = 0;
