@@ -26,6 +26,8 @@ public final class ReadOnlyTail implements AutoCloseable {
     private static final long REFRESH_NS = 20_000_000;
     /** At the log end, one read in so many lists the directory, to find a segment that starts after a gap. */
     private static final int READS_PER_LISTING = 100;
+    /** A waiting tail otherwise looks only at the end of the last segment. */
+    private static final int PAUSES_PER_READ = 25;
 
     private final ReadOnlyLog log;
     private final DirectoryReader reader;
@@ -141,12 +143,18 @@ public final class ReadOnlyTail implements AutoCloseable {
         if (startNs - readNs > REFRESH_NS) {
             discard();
         }
-        for (long pauseNs = PAUSE_MIN_NS; !advance(); pauseNs = Math.min(2 * pauseNs, REFRESH_NS)) {
-            final long elapsedNs = clock.nanoTime() - startNs;
-            if (elapsedNs >= timeoutNs) {
+        long pauseNs = PAUSE_MIN_NS;
+        while (!advance()) {
+            long leftNs = timeoutNs - (clock.nanoTime() - startNs);
+            if (leftNs <= 0) {
                 return false;
             }
-            log.pause(Math.min(pauseNs, timeoutNs - elapsedNs));
+            int pauses = 0;
+            do {
+                log.pause(Math.min(pauseNs, leftNs));
+                pauseNs = Math.min(2 * pauseNs, REFRESH_NS);
+                leftNs = timeoutNs - (clock.nanoTime() - startNs);
+            } while (leftNs > 0 && ++pauses < PAUSES_PER_READ && reader.seemsIdleAt(position.offset()));
         }
         return true;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +9,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.readonly.DirectoryReader;
 import io.tidemark.log.recovery.TruncationHistory;
 import io.tidemark.log.store.StandaloneLogRunner;
 import java.io.IOException;
@@ -249,6 +251,19 @@ class ReaderSafetyTest {
             assertTrue(disk.calls(FaultyFileSystem.Call.LIST) < 10);
             append(log, 20);
             assertEquals(20, tail.poll(record -> {}, 1000, Duration.ZERO));
+        }
+    }
+
+    @Test
+    void shouldSeeAppendsAndRollsWithTheIdleCheck() {
+        try (Log log = open(new SystemFileSystem(), SMALL)) {
+            final DirectoryReader reader = new DirectoryReader(new SystemFileSystem(), root, log.partition());
+            for (long end = 0; end < 12; end++) {
+                assertEquals(0, reader.read(end, false).capacity());
+                assertTrue(reader.seemsIdleAt(end), "end=" + end);
+                append(log, 1);
+                assertFalse(reader.seemsIdleAt(end), "end=" + end);
+            }
         }
     }
 

@@ -70,7 +70,7 @@ final class BatchLocator {
         return indexed != null && indexed.position() > known.position() ? indexed : known;
     }
 
-    private synchronized Start fromMemory(FileHandle file, long base, long limit, long offset) throws IOException {
+    synchronized Start fromMemory(FileHandle file, long base, long limit, long offset) throws IOException {
         final ByteBuffer header = ByteBuffer.allocate(BatchDescriptor.HEADER_LENGTH);
         for (Map.Entry<Long, Seen> entry = seen.floorEntry(offset);
                 entry != null && entry.getKey() >= base;

@@ -105,6 +105,25 @@ public final class DirectoryReader {
         return batches != null ? batches : confirmed(listing -> tryRead(listing, offset));
     }
 
+    /** A cheap hint that nothing was appended at the offset. It does not notice truncations or missing files. */
+    public boolean seemsIdleAt(long offset) {
+        final Listing known = latest;
+        if (known == null || known.bases().isEmpty()) {
+            return false;
+        }
+        final long last = known.bases().last();
+        try {
+            return reader.endsAt(last, offset) && !hasSegmentAfter(last, offset);
+        } catch (final IOException e) {
+            return false;
+        }
+    }
+
+    /** A new segment is named after the log end. */
+    private boolean hasSegmentAfter(long last, long endOffset) {
+        return endOffset != last && (endOffset < last || files.exists(endOffset, SegmentFileName.LOG));
+    }
+
     /** Returns null unless the result is right whether or not the listing is current. */
     private @Nullable DirectBuffer readListed(Listing listing, long offset, boolean isWaiting) {
         try {
@@ -114,12 +133,7 @@ public final class DirectoryReader {
             }
             final DirectBuffer batches = outcome.result().get();
             final long last = listing.bases().last();
-            return batches.capacity() > 0
-                            || (isWaiting
-                                    && (offset == last
-                                            || (offset > last && !files.exists(offset, SegmentFileName.LOG))))
-                    ? batches
-                    : null;
+            return batches.capacity() > 0 || (isWaiting && !hasSegmentAfter(last, offset)) ? batches : null;
         } catch (final IOException e) {
             return null;
         }

@@ -66,6 +66,17 @@ final class SegmentReader {
         }
     }
 
+    /** Whether the segment is known to end at the offset. Reads two batch headers at most. */
+    boolean endsAt(long base, long offset) throws IOException {
+        final Path path = directory.resolve(SegmentFileName.of(base, SegmentFileName.LOG));
+        try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
+            final BatchLocator.Start start = locator.fromMemory(file, base, file.size(), offset);
+            final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
+            file.read(length, start.position() + Long.BYTES);
+            return start.offset() == offset && length.getInt(0) == 0;
+        }
+    }
+
     private long scan(BatchScanner scanner, long firstOffset, long nextBase, long offset, List<Seen> found)
             throws IOException {
         long end = firstOffset;
