@@ -360,7 +360,7 @@ class ClusterCommandsTest {
         assertTrue(
                 rejected.err().startsWith("a new replica needs a running broker: partition=orders-0"), rejected.err());
         assertEquals(
-                List.of("partitions=2 changed=0 refused=1", "moved=2 underWay=0"),
+                List.of("partitions=2 changed=0 refused=1", "moved=1 underWay=0"),
                 rejected.outLines(),
                 rejected.describe());
         Files.writeString(file, "{\"partitions\":[17]}");

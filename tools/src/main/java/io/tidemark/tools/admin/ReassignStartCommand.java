@@ -54,7 +54,10 @@ final class ReassignStartCommand implements Callable<Integer> {
             description = "The target brokers, preferred leader first, such as 4,5,6.")
     private List<Integer> replicas = List.of();
 
-    @Option(names = "--wait", paramLabel = "SECONDS", description = "Wait up to this long for completion.")
+    @Option(
+            names = "--wait",
+            paramLabel = "SECONDS",
+            description = "Wait up to this long for the target replicas, and exit with 1 if they are not in place.")
     private double waitSeconds;
 
     @Option(
@@ -79,9 +82,10 @@ final class ReassignStartCommand implements Callable<Integer> {
                         .println("throttle=" + ByteRate.format(throttle)
                                 + "; remove it afterwards with 'topic reassign throttle --clear'");
             }
+            ReassignWait wait = waitSeconds > 0 ? new ReassignWait(terminal, admin) : null;
             List<PartitionOutcome> outcomes = admin.reassign(moves);
             int exitCode = ReassignPrinter.outcomes(terminal, "reassigning", outcomes);
-            if (waitSeconds > 0 && !new ReassignWait(terminal, admin).await(moves, waitSeconds)) {
+            if (wait != null && !wait.await(moves, outcomes, waitSeconds)) {
                 return 1;
             }
             return exitCode;

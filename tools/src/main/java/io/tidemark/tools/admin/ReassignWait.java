@@ -3,13 +3,21 @@ package io.tidemark.tools.admin;
 import io.tidemark.client.Admin;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
+import io.tidemark.client.PartitionOutcome;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Terminal;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
-/** Waits for reassignments to complete, with a progress bar on an interactive terminal. */
+/**
+ * Waits until partitions have their target replicas, with a progress bar on an interactive terminal. Any broker may
+ * answer, so a view counts only if it is newer than those seen before.
+ */
 final class ReassignWait {
     private static final int BAR_WIDTH = 30;
     private static final long POLL_INTERVAL_NS = 200_000_000;
@@ -17,42 +25,117 @@ final class ReassignWait {
 
     private final Terminal terminal;
     private final Admin admin;
+    private final Map<Place, Integer> epochsBefore = new HashMap<>();
 
+    private record Place(String topic, int partition) {}
+
+    private enum Status {
+        REQUESTED,
+        MOVING,
+        MOVED,
+        /** Cancelled, or given another target. */
+        ABANDONED
+    }
+
+    private static final class Move {
+        private final PartitionMove wanted;
+        private Status status = Status.REQUESTED;
+        private int leastEpoch;
+
+        private Move(PartitionMove wanted, int leastEpoch) {
+            this.wanted = wanted;
+            this.leastEpoch = leastEpoch;
+        }
+
+        private boolean isOpen() {
+            return status == Status.REQUESTED || status == Status.MOVING;
+        }
+
+        private void observe(PartitionDescription partition) {
+            if (partition.partitionEpoch() < leastEpoch) {
+                return;
+            }
+            leastEpoch = partition.partitionEpoch();
+            Set<Integer> target = new HashSet<>(partition.assignment());
+            target.addAll(partition.adding());
+            partition.removing().forEach(target::remove);
+            if (!partition.isReassigning() && partition.assignment().equals(wanted.replicas())) {
+                status = Status.MOVED;
+            } else if (partition.isReassigning() && target.equals(new HashSet<>(wanted.replicas()))) {
+                status = Status.MOVING;
+            } else if (status == Status.MOVING) {
+                status = Status.ABANDONED;
+            }
+        }
+    }
+
+    /** Must be created before the reassignments are requested. */
     ReassignWait(Terminal terminal, Admin admin) {
         this.terminal = terminal;
         this.admin = admin;
+        for (TopicDescription topic : ClusterReport.allTopics(admin)) {
+            for (PartitionDescription partition : topic.partitions()) {
+                epochsBefore.put(new Place(topic.name(), partition.partition()), partition.partitionEpoch());
+            }
+        }
     }
 
-    /** Returns false if a reassignment is still in progress at the timeout. */
-    boolean await(List<PartitionMove> moves, double seconds) {
+    /** Returns whether every move that the controller accepted has completed before the timeout. */
+    boolean await(List<PartitionMove> requested, List<PartitionOutcome> outcomes, double seconds) {
         long beganNs = Machine.nanoTime();
+        List<Move> moves = accepted(requested, outcomes);
         while (true) {
-            int open = open(moves);
+            observe(moves);
+            int open = (int) moves.stream().filter(Move::isOpen).count();
+            int moved = (int)
+                    moves.stream().filter(move -> move.status == Status.MOVED).count();
             boolean isOver = Machine.nanoTime() - beganNs > seconds * SECOND_NS;
             if (terminal.isInteractive()) {
-                terminal.err().print("\r" + bar(moves.size() - open, moves.size()));
+                terminal.err().print("\r" + bar(moved, moves.size()));
             }
             if (open == 0 || isOver) {
                 if (terminal.isInteractive()) {
                     terminal.err().println();
                 }
-                terminal.out().println("moved=" + (moves.size() - open) + " underWay=" + open);
-                return open == 0;
+                moves.stream()
+                        .filter(move -> move.status == Status.ABANDONED)
+                        .forEach(move -> terminal.err()
+                                .println("the reassignment was cancelled or replaced: topic=" + move.wanted.topic()
+                                        + ", partition=" + move.wanted.partition() + ", target="
+                                        + move.wanted.replicas()));
+                terminal.out().println("moved=" + moved + " underWay=" + open);
+                return moved == moves.size();
             }
             Machine.park(POLL_INTERVAL_NS);
         }
     }
 
-    private int open(List<PartitionMove> moves) {
-        Map<String, List<PartitionDescription>> topics = new HashMap<>();
-        int open = 0;
-        for (PartitionMove move : moves) {
-            PartitionDescription partition = topics.computeIfAbsent(
-                            move.topic(), topic -> admin.describeTopic(topic).partitions())
-                    .get(move.partition());
-            open += partition.isReassigning() ? 1 : 0;
+    private List<Move> accepted(List<PartitionMove> requested, List<PartitionOutcome> outcomes) {
+        // Of several targets for one partition, the controller takes the first.
+        Map<Place, PartitionMove> byPlace = new HashMap<>();
+        requested.forEach(move -> byPlace.putIfAbsent(new Place(move.topic(), move.partition()), move));
+        List<Move> moves = new ArrayList<>();
+        for (PartitionOutcome outcome : outcomes) {
+            Place place = new Place(outcome.topic(), outcome.partition());
+            PartitionMove move = outcome.isMet() ? byPlace.remove(place) : null;
+            if (move != null) {
+                moves.add(new Move(move, epochsBefore.getOrDefault(place, 0) + (outcome.isChanged() ? 1 : 0)));
+            }
         }
-        return open;
+        return moves;
+    }
+
+    private void observe(List<Move> moves) {
+        Map<String, List<PartitionDescription>> topics = new HashMap<>();
+        for (Move move : moves) {
+            if (move.isOpen()) {
+                List<PartitionDescription> partitions = topics.computeIfAbsent(
+                        move.wanted.topic(), topic -> admin.describeTopic(topic).partitions());
+                if (move.wanted.partition() < partitions.size()) {
+                    move.observe(partitions.get(move.wanted.partition()));
+                }
+            }
+        }
     }
 
     private static String bar(int done, int all) {
