@@ -648,8 +648,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the default replication factor of new topics. 1 to 100; the default, -1, means 3, or 1 if only one
-         * broker is running. Key: {@code default.replication.factor}.
+         * Sets the default replication factor of new topics. 1 to 100; the default, -1, lets a topic grow to 3
+         * replicas as brokers join. Key: {@code default.replication.factor}.
          */
         public Builder defaultReplicationFactor(int value) {
             return set(BrokerSetting.DEFAULT_REPLICATION_FACTOR, value);
@@ -735,7 +735,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the total size of all logs above which the oldest segments are deleted. 0 or more; default {@link
+         * Sets the total size of all logs above which compacted logs are compacted, the oldest segments are deleted,
+         * and finally topics with {@code cleanup.policy=none} reject writes. 0 or more; default {@link
          * LogConfig#UNLIMITED}. Key: {@code data.bytes.max} (-1 for no limit).
          */
         public Builder dataBytesMax(long value) {

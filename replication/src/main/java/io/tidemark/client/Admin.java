@@ -19,7 +19,7 @@ public interface Admin {
      *
      * @param name the topic name
      * @param partitions 1 or more
-     * @param replicationFactor 1 to the number of live brokers
+     * @param replicationFactor 1 or more; creation waits for that many brokers, within the request timeout
      * @throws TidemarkException if the topic exists or the request is rejected
      */
     void createTopic(String name, int partitions, int replicationFactor);
@@ -29,7 +29,7 @@ public interface Admin {
      *
      * @param name the topic name
      * @param partitions 1 or more
-     * @param replicationFactor 1 to the number of live brokers
+     * @param replicationFactor 1 or more; creation waits for that many brokers, within the request timeout
      * @param minIsr the in-sync replicas required for {@link Acks#ALL}, 1 to {@code replicationFactor}
      * @throws TidemarkException if the topic exists or the request is rejected
      */
@@ -71,8 +71,8 @@ public interface Admin {
     /**
      * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),
      * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code
-     * unclean.leader.election.enable} (true or false), {@code cleanup.policy} ({@code delete}, {@code compact} or
-     * {@code compact,delete}), {@code delete.retention.ms}, {@code min.cleanable.dirty.ratio}, {@code
+     * unclean.leader.election.enable} (true or false), {@code cleanup.policy} ({@code delete}, {@code compact},
+     * {@code compact,delete} or {@code none}), {@code delete.retention.ms}, {@code min.cleanable.dirty.ratio}, {@code
      * min.compaction.lag.ms}, {@code max.compaction.lag.ms}, {@code segment.bytes} and {@code segment.ms}.
      *
      * @param topic the topic name

@@ -9,7 +9,8 @@ import java.util.TreeMap;
 
 /**
  * An immutable specification of a topic to create; see {@link #builder}. The defaults are the controller's {@code
- * num.partitions} (3), {@code default.replication.factor} (3, or 1 if only one broker is running) and {@code min.isr}.
+ * num.partitions} (3), {@code default.replication.factor} and {@code min.isr}. If neither sets a replication factor,
+ * the topic starts on the running brokers and grows to three replicas as brokers join.
  */
 public final class NewTopic {
     /** The strategy that the controller uses to assign replicas to brokers. */
@@ -133,7 +134,7 @@ public final class NewTopic {
             return this;
         }
 
-        /** Sets the replication factor, 1 to the number of live brokers. */
+        /** Sets the replication factor. Creation waits for that many brokers, within the request timeout. */
         public Builder replicationFactor(int count) {
             replicationFactor = OptionalInt.of(count);
             return this;

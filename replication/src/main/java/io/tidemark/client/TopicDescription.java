@@ -11,11 +11,31 @@ import java.util.UUID;
  * @param topicId distinguishes the topic from others created under the same name
  * @param partitions the partitions, in order
  * @param settings the overrides of broker defaults, sorted by key; -1 means no limit
+ * @param isGrowing whether the topic was created without a replication factor and has partitions with fewer than three
+ *     replicas, which get more as brokers join
  */
 public record TopicDescription(
-        String name, UUID topicId, List<PartitionDescription> partitions, Map<String, String> settings) {
+        String name,
+        UUID topicId,
+        List<PartitionDescription> partitions,
+        Map<String, String> settings,
+        boolean isGrowing) {
+    /** Creates the description of a topic that is not growing. */
+    public TopicDescription(
+            String name, UUID topicId, List<PartitionDescription> partitions, Map<String, String> settings) {
+        this(name, topicId, partitions, settings, false);
+    }
+
     /** Creates the description of a topic without overrides. */
     public TopicDescription(String name, UUID topicId, List<PartitionDescription> partitions) {
         this(name, topicId, partitions, Map.of());
+    }
+
+    /** Returns the largest number of replicas that a partition has, or 0 if no partition is known. */
+    public int replicationFactor() {
+        return partitions.stream()
+                .mapToInt(partition -> partition.assignment().size())
+                .max()
+                .orElse(0);
     }
 }

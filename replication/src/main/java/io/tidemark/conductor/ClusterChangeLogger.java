@@ -6,6 +6,8 @@ import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.VersionedRecord;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.LeaderSelector;
+import io.tidemark.controller.ReplicaGrowth;
+import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.ReadMode;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -31,7 +34,8 @@ import org.slf4j.event.Level;
 /**
  * Logs departures of other brokers, and leader and ISR changes of the partitions that this broker leads. Reasons are
  * determined when a line is written, because the watch can report a shutdown after its first effects. It can also
- * skip the LEAVING status, so a reason never claims a crash. The controller also logs partitions without a leader.
+ * skip the LEAVING status, so a reason never claims a crash. The controller also logs partitions without a leader,
+ * and those that wait for more replicas.
  */
 final class ClusterChangeLogger {
     private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
@@ -47,6 +51,7 @@ final class ClusterChangeLogger {
     private final Map<Integer, Long> unreachableIncarnations = new HashMap<>();
     private final List<Suspect> suspects = new ArrayList<>();
     private final Set<PartitionId> offline = new HashSet<>();
+    private final Set<PartitionId> growing = new HashSet<>();
     private Map<Integer, BrokerRegistration> brokers = Map.of();
     private boolean isController;
     private boolean isOfflineStale;
@@ -196,6 +201,7 @@ final class ClusterChangeLogger {
         } else if (offlineDueNs - nowNs <= 0) {
             isOfflineStale = false;
             reportOffline();
+            reportGrowing();
         }
     }
 
@@ -218,6 +224,7 @@ final class ClusterChangeLogger {
         isController = isElected;
         isOfflineStale = isElected;
         offline.clear();
+        growing.clear();
     }
 
     /** Warns once per outage of each partition whose leader is gone and cannot be replaced. */
@@ -238,6 +245,29 @@ final class ClusterChangeLogger {
                 String reason = "the last leader was broker " + state.leader().broker()
                         + ", and no running replica is known to have all committed records";
                 batcher.add(Level.WARN, "No leader for", view.nameOf(record.id()), "", () -> reason);
+            }
+        }
+    }
+
+    /** Warns once per term of each partition of a user's topic that has yet to grow. */
+    private void reportGrowing() {
+        growing.retainAll(view.partitions());
+        for (VersionedRecord record : view.records()) {
+            int replicas = record.state().assignment().size();
+            TopicState topic = Objects.requireNonNullElse(view.topic(record.id().topicId()), record.topic());
+            if (!topic.lacksReplicas(record.id().partition(), record.state())) {
+                if (growing.remove(record.id()) && replicas >= ReplicaGrowth.REPLICAS) {
+                    batcher.add(
+                            Level.INFO,
+                            "Added the missing replicas of",
+                            view.nameOf(record.id()),
+                            "",
+                            () -> "replicas=" + replicas);
+                }
+            } else if (!topic.isInternal() && growing.add(record.id())) {
+                String reason = "replicas=" + replicas + ", wanted=" + ReplicaGrowth.REPLICAS
+                        + "; more are added as brokers join";
+                batcher.add(Level.WARN, "Too few replicas for", view.nameOf(record.id()), "", () -> reason);
             }
         }
     }

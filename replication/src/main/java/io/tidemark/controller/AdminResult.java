@@ -19,8 +19,16 @@ public sealed interface AdminResult {
     /** There is no topic of this name; nothing was changed. */
     record Unknown(String message) implements AdminResult {}
 
-    /** Nothing was changed, and a retry fails until the request or the cluster changes. */
-    record Rejected(String message) implements AdminResult {}
+    /**
+     * Nothing was changed, and a retry fails until the request or the cluster changes.
+     *
+     * @param lacksBrokers whether the request is valid but needs brokers that are not running
+     */
+    record Rejected(String message, boolean lacksBrokers) implements AdminResult {
+        public Rejected(String message) {
+            this(message, false);
+        }
+    }
 
     /** Another change of the topic is in progress. Nothing was changed; the request can be retried. */
     record Busy(String message) implements AdminResult {}

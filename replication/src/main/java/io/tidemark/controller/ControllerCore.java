@@ -35,6 +35,7 @@ public final class ControllerCore {
     private final Map<PartitionId, Slot> partitions = new HashMap<>();
     private final DeadProcesses dead = new DeadProcesses();
     private final PartitionRequestHandler partitionRequests;
+    private final ReplicaGrowth growth;
     private final PreferredLeaderBalance balance;
     private final UncleanElections unclean;
     private Map<Integer, BrokerRegistration> brokers = Map.of();
@@ -48,10 +49,11 @@ public final class ControllerCore {
             boolean isDeletionAllowed) {
         this.controllerEpoch = controllerEpoch;
         this.out = out;
-        this.partitionRequests = new PartitionRequestHandler(out);
         this.balance = new PreferredLeaderBalance(settings);
         this.unclean = new UncleanElections(settings.electionWaitNs());
-        this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed);
+        this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed, this::partition);
+        this.growth = new ReplicaGrowth(topics);
+        this.partitionRequests = new PartitionRequestHandler(out, growth);
     }
 
     /** Publishes and evaluates every partition. The image must have been read after the election was won. */
@@ -145,11 +147,14 @@ public final class ControllerCore {
 
     /** Runs timed work and returns the number of decisions made. */
     public int tick(long nowNs) {
-        return resigned ? 0 : checkUncleanElections(nowNs) + balance(nowNs);
+        return resigned ? 0 : checkUncleanElections(nowNs) + decideEach(growth.tick(nowNs)) + balance(nowNs);
     }
 
     private int checkUncleanElections(long nowNs) {
-        List<PartitionId> due = unclean.isEmpty() ? List.of() : unclean.due(nowNs);
+        return decideEach(unclean.isEmpty() ? List.of() : unclean.due(nowNs));
+    }
+
+    private int decideEach(List<PartitionId> due) {
         for (PartitionId id : due) {
             Slot slot = partitions.get(id);
             if (slot != null) {
@@ -231,6 +236,7 @@ public final class ControllerCore {
                 PartitionId id = new PartitionId(topic.topicId(), i);
                 partitions.remove(id);
                 partitionRequests.forget(id);
+                growth.forget(id);
                 unclean.remove(id);
             }
         }
@@ -302,7 +308,7 @@ public final class ControllerCore {
                 .or(() -> LeaderSelector.afterLeaderLeaves(known, brokers, dead))
                 .or(() -> withoutCleanCandidate(slot.id, known))
                 .or(() -> afterRequest(slot.id, known))
-                .or(() -> withMoreReplicas(slot.id, known))
+                .or(() -> growth.next(slot.id, known, () -> dead.without(brokers)))
                 .orElse(null);
         if (next != null) {
             write(slot, next);
@@ -371,13 +377,6 @@ public final class ControllerCore {
         Map<Integer, BrokerRegistration> liveBrokers = dead.without(brokers);
         return Optional.ofNullable(partitionRequests.decide(id, known, liveBrokers, unclean.find(id)))
                 .or(() -> PartitionReassignment.completed(known, liveBrokers));
-    }
-
-    private Optional<PartitionState> withMoreReplicas(PartitionId id, PartitionState known) {
-        TopicState topic = topics.find(id.topicId());
-        return topic != null && topic.isInternal()
-                ? GroupsTopicPolicy.grown(id, known, dead.without(brokers))
-                : Optional.empty();
     }
 
     private void write(Slot slot, PartitionState next) {

@@ -1,21 +1,15 @@
 package io.tidemark.controller;
 
 import io.tidemark.partition.Durability;
-import io.tidemark.partition.PartitionId;
-import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.GroupsTopic;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** The settings and replicas of the internal topic of consumer groups, and the changes that clients may make to it. */
+/** The settings of the internal topic of consumer groups, and the changes that clients may make to it. */
 public final class GroupsTopicPolicy {
-    static final int REPLICAS = 3;
-
     /** The retention values protect the log after a downgrade. */
     static final TopicConfig CONFIG = TopicConfig.DEFAULT.with(Map.of(
             TopicConfig.CLEANUP_POLICY, "compact", TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
@@ -38,7 +32,7 @@ public final class GroupsTopicPolicy {
                         name,
                         new UUID(GroupsTopic.ID_HIGH, idLow),
                         GroupsTopic.PARTITIONS,
-                        REPLICAS,
+                        ReplicaGrowth.REPLICAS,
                         minIsr,
                         Durability.REPLICATED)
                 .configured(CONFIG);
@@ -62,31 +56,5 @@ public final class GroupsTopicPolicy {
         return topic != null && topic.isInternal()
                 ? Optional.of("the topic is internal and stores consumer groups: topic=" + topic.name() + "; " + advice)
                 : Optional.empty();
-    }
-
-    /** Starts adding a replica to a partition that was created on too few brokers, in another rack if possible. */
-    static Optional<PartitionState> grown(
-            PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
-        if (state.assignment().size() >= REPLICAS
-                || state.isReassigning()
-                || !LeaderSelector.isAlive(state.leader(), liveBrokers)) {
-            return Optional.empty();
-        }
-        List<String> racks = liveBrokers.values().stream()
-                .filter(broker -> state.isReplica(broker.broker()))
-                .map(BrokerRegistration::rack)
-                .toList();
-        return liveBrokers.values().stream()
-                .filter(broker -> broker.isRunning()
-                        && broker.schemaVersion() >= CONFIG.sinceVersion()
-                        && !state.isReplica(broker.broker()))
-                .min(Comparator.comparing((BrokerRegistration broker) -> racks.contains(broker.rack()))
-                        .thenComparingInt(BrokerRegistration::broker))
-                .map(broker -> {
-                    List<Integer> target = new ArrayList<>(state.assignment());
-                    // The position varies to spread the preferred leaders.
-                    target.add(id.partition() % (target.size() + 1), broker.broker());
-                    return state.withReplicas(state.assignment(), target, state.leader());
-                });
     }
 }

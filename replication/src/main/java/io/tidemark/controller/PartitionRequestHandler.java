@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionRequestHandler {
     private final ControllerDecisions out;
+    private final ReplicaGrowth growth;
     private final Map<PartitionId, PendingChange> pending = new HashMap<>();
 
     private static final class Request {
@@ -43,7 +44,8 @@ final class PartitionRequestHandler {
         }
     }
 
-    PartitionRequestHandler(ControllerDecisions out) {
+    PartitionRequestHandler(ControllerDecisions out, ReplicaGrowth growth) {
+        this.growth = growth;
         this.out = out;
     }
 
@@ -112,6 +114,7 @@ final class PartitionRequestHandler {
     /**
      * Returns the state to write for the partition's pending change, or null. A change that is rejected or unnecessary
      * completes here. An unclean election stays pending until the replicas report their log ends or the wait expires.
+     * A reassignment stays pending while {@link ReplicaGrowth#defers} it.
      */
     @Nullable
     PartitionState decide(
@@ -132,6 +135,11 @@ final class PartitionRequestHandler {
             case ELECT_UNCLEAN ->
                 LeaderSelector.unclean(name, state, liveBrokers, wait == null ? Map.of() : wait.ends());
         };
+        if (change.kind == PartitionChanges.Kind.REASSIGN
+                && decision.outcome() != Outcome.REJECTED
+                && growth.defers(id, state, change.target.brokers(), liveBrokers)) {
+            return null;
+        }
         PartitionState next = decision.next();
         if (next != null) {
             change.written = next;

@@ -8,9 +8,9 @@ import java.util.UUID;
 /**
  * Validation, defaults and error messages for new topics and partitions.
  *
- * <p>Names must be valid directory names and keys on every platform and back end. Every replica needs a running broker,
- * so that a partition never starts under-replicated. A manual assignment must also give each partition the same number
- * of distinct brokers.
+ * <p>Names must be valid directory names and keys on every platform and back end. Every replica needs a running broker.
+ * Without a replication factor, a partition starts on the brokers that are running, and {@link ReplicaGrowth} adds the
+ * rest. A manual assignment must give each partition the same number of distinct brokers.
  */
 public final class TopicCreation {
     public static final int NAME_LENGTH_MAX = 249;
@@ -18,15 +18,23 @@ public final class TopicCreation {
     public static final int PARTITIONS_MAX = 10_000;
 
     public static final int PARTITIONS_DEFAULT = 3;
-    /** Applies unless exactly one broker is running, in which case the default is 1. */
-    public static final int REPLICATION_FACTOR_DEFAULT = 3;
-
     public static final int MIN_ISR_DEFAULT = 2;
 
     private TopicCreation() {}
 
     /** Returns why the topic cannot be created, or empty if it can. */
     public static Optional<String> rejection(CreateTopic request, List<BrokerRegistration> running) {
+        return mistake(request).or(() -> missingBrokers(request, running));
+    }
+
+    /** Returns why the partitions cannot be added to a topic with its current factor, or empty if they can. */
+    public static Optional<String> rejection(
+            AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
+        return mistake(request, topic, running.size()).or(() -> missingBrokers(request, topic, running));
+    }
+
+    /** Returns a reason for rejection that no further broker would remove. */
+    static Optional<String> mistake(CreateTopic request) {
         String topic = request.name();
         Optional<String> name = nameRejection(topic);
         if (name.isPresent()) {
@@ -37,7 +45,7 @@ public final class TopicCreation {
             return Optional.of("invalid number of partitions: topic=" + topic + ", partitions=" + partitions
                     + "; choose 1 to " + PARTITIONS_MAX);
         }
-        int replicationFactor = replicationFactor(request, running.size());
+        int replicationFactor = replicationFactor(request, ReplicaGrowth.REPLICAS);
         if (replicationFactor < 1) {
             return Optional.of("invalid replication factor: topic=" + topic + ", replicationFactor=" + replicationFactor
                     + "; choose 1 or more");
@@ -46,17 +54,12 @@ public final class TopicCreation {
             return Optional.of("invalid minimum of in-sync replicas: topic=" + topic + ", minIsr=" + request.minIsr()
                     + "; choose 1 or more");
         }
-        if (!request.assignment().isEmpty()) {
-            return assignmentRejection(topic, request.assignment(), 0, partitions, replicationFactor, running);
-        }
-        return replicationFactor > running.size()
-                ? Optional.of(tooFewBrokers(topic, replicationFactor, running))
-                : Optional.empty();
+        return request.assignment().isEmpty()
+                ? Optional.empty()
+                : assignmentMistake(topic, request.assignment(), 0, partitions, replicationFactor);
     }
 
-    /** Returns why the partitions cannot be added, or empty if they can. */
-    public static Optional<String> rejection(
-            AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
+    static Optional<String> mistake(AddPartitions request, TopicState topic, int running) {
         int present = topic.partitions();
         if (request.partitions() < present) {
             return Optional.of("partitions cannot be removed: topic=" + topic.name() + ", partitions=" + present
@@ -67,18 +70,66 @@ public final class TopicCreation {
             return Optional.of("invalid number of partitions: topic=" + topic.name() + ", partitions="
                     + request.partitions() + "; choose at most " + PARTITIONS_MAX);
         }
-        if (!request.assignment().isEmpty()) {
-            return assignmentRejection(
-                    topic.name(),
-                    request.assignment(),
-                    present,
-                    request.partitions() - present,
-                    topic.replicationFactor(),
-                    running);
+        if (request.assignment().isEmpty()) {
+            return Optional.empty();
         }
-        return topic.replicationFactor() > running.size()
-                ? Optional.of(tooFewBrokers(topic.name(), topic.replicationFactor(), running))
-                : Optional.empty();
+        // A topic that grows also takes as many replicas as the running brokers allow.
+        int given = request.assignment().get(0).size();
+        int placed = replicasOfAdded(topic, running);
+        int factor = Math.max(
+                Math.min(placed, topic.replicationFactor()),
+                Math.min(given, Math.max(placed, topic.replicationFactor())));
+        return assignmentMistake(topic.name(), request.assignment(), present, request.partitions() - present, factor);
+    }
+
+    /** Returns which brokers a request without a mistake still needs, or empty if all are running. */
+    public static Optional<String> missingBrokers(CreateTopic request, List<BrokerRegistration> running) {
+        return missingBrokers(
+                request.name(), request.assignment(), 0, replicationFactor(request, running.size()), running);
+    }
+
+    /** Returns which brokers a request without a mistake still needs, or empty if all are running. */
+    public static Optional<String> missingBrokers(
+            AddPartitions request, TopicState topic, List<BrokerRegistration> running) {
+        return missingBrokers(
+                topic.name(),
+                request.assignment(),
+                topic.partitions(),
+                replicasOfAdded(topic, running.size()),
+                running);
+    }
+
+    private static Optional<String> missingBrokers(
+            String topic,
+            List<List<Integer>> assignment,
+            int firstPartition,
+            int replicas,
+            List<BrokerRegistration> running) {
+        List<Integer> ids = ids(running);
+        for (int i = 0; i < assignment.size(); i++) {
+            if (!ids.containsAll(assignment.get(i))) {
+                return Optional.of("the assignment names a broker that is not running: "
+                        + where(topic, firstPartition + i, assignment.get(i)) + ", runningBrokers=" + ids
+                        + "; start it, or choose running ones");
+            }
+        }
+        return replicas > running.size() ? Optional.of(tooFewBrokers(topic, replicas, running)) : Optional.empty();
+    }
+
+    /** Returns whether the request leaves the number of replicas to the controller. */
+    static boolean grows(CreateTopic request) {
+        return request.assignment().isEmpty() && isDefault(request.replicationFactor());
+    }
+
+    /** Returns the number of replicas with which a partition is added to a topic with its current factor. */
+    static int replicasOfAdded(TopicState topic, int running) {
+        return topic.grows() && topic.replicationFactor() <= ReplicaGrowth.REPLICAS
+                ? initialReplicas(running)
+                : topic.replicationFactor();
+    }
+
+    static int initialReplicas(int running) {
+        return Math.max(1, Math.min(running, ReplicaGrowth.REPLICAS));
     }
 
     /** Fills in the defaults of a validated request, given the number of running brokers. */
@@ -121,21 +172,15 @@ public final class TopicCreation {
         return "another change of the topic is in progress: topic=" + name + "; try again when it is done";
     }
 
-    private static Optional<String> assignmentRejection(
-            String topic,
-            List<List<Integer>> assignment,
-            int firstPartition,
-            int partitions,
-            int replicationFactor,
-            List<BrokerRegistration> running) {
+    private static Optional<String> assignmentMistake(
+            String topic, List<List<Integer>> assignment, int firstPartition, int partitions, int replicationFactor) {
         if (assignment.size() != partitions) {
             return Optional.of("the assignment has the wrong number of partitions: topic=" + topic + ", assigned="
                     + assignment.size() + ", wanted=" + partitions + "; give brokers for each new partition");
         }
-        List<Integer> ids = ids(running);
         for (int i = 0; i < assignment.size(); i++) {
             List<Integer> replicas = assignment.get(i);
-            String where = "topic=" + topic + ", partition=" + (firstPartition + i) + ", brokers=" + replicas;
+            String where = where(topic, firstPartition + i, replicas);
             if (replicas.size() != replicationFactor) {
                 return Optional.of("the assignment does not give each partition the same number of replicas: " + where
                         + ", replicationFactor=" + replicationFactor + "; name " + replicationFactor + " brokers");
@@ -143,12 +188,15 @@ public final class TopicCreation {
             if (new HashSet<>(replicas).size() != replicas.size()) {
                 return Optional.of("the assignment names a broker twice: " + where + "; name different ones");
             }
-            if (!ids.containsAll(replicas)) {
-                return Optional.of("the assignment names a broker that is not running: " + where + ", runningBrokers="
-                        + ids + "; start it, or choose running ones");
+            if (replicas.stream().anyMatch(broker -> broker < 0)) {
+                return Optional.of("the assignment names a negative broker id: " + where + "; choose running brokers");
             }
         }
         return Optional.empty();
+    }
+
+    private static String where(String topic, int partition, List<Integer> replicas) {
+        return "topic=" + topic + ", partition=" + partition + ", brokers=" + replicas;
     }
 
     private static List<Integer> ids(List<BrokerRegistration> running) {
@@ -196,15 +244,18 @@ public final class TopicCreation {
     }
 
     private static int replicationFactor(CreateTopic request, int running) {
-        int byDefault = running == 1 ? 1 : REPLICATION_FACTOR_DEFAULT;
         return orDefault(
                 request.replicationFactor(),
                 request.assignment().isEmpty()
-                        ? byDefault
+                        ? initialReplicas(running)
                         : request.assignment().get(0).size());
     }
 
     private static int orDefault(int wanted, int byDefault) {
-        return wanted == 0 || wanted == CreateTopic.DEFAULT ? byDefault : wanted;
+        return isDefault(wanted) ? byDefault : wanted;
+    }
+
+    private static boolean isDefault(int wanted) {
+        return wanted == 0 || wanted == CreateTopic.DEFAULT;
     }
 }

@@ -1,8 +1,10 @@
 package io.tidemark.controller;
 
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.wire.GroupsTopic;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,7 @@ final class TopicRequestHandler {
     private final RandomGenerator random;
     private final ControllerDecisions out;
     private final boolean isDeletionAllowed;
+    private final Function<PartitionId, Optional<VersionedState>> states;
     private final Map<String, TopicState> topics = new TreeMap<>();
     private final Map<Long, TopicChange> inFlight = new HashMap<>();
     private final Set<String> changing = new HashSet<>();
@@ -31,9 +35,16 @@ final class TopicRequestHandler {
     private final Map<Long, TopicState> deletions = new HashMap<>();
     /** Topics deleted in this term. Late updates for them are ignored. */
     private final Set<UUID> deleted = new HashSet<>();
+    /** Changes that no client asked for have negative ids. */
+    private long lastOwnRequestId;
 
     TopicRequestHandler(
-            long controllerEpoch, RandomGenerator random, ControllerDecisions out, boolean isDeletionAllowed) {
+            long controllerEpoch,
+            RandomGenerator random,
+            ControllerDecisions out,
+            boolean isDeletionAllowed,
+            Function<PartitionId, Optional<VersionedState>> states) {
+        this.states = states;
         this.controllerEpoch = controllerEpoch;
         this.random = random;
         this.out = out;
@@ -73,16 +84,24 @@ final class TopicRequestHandler {
             return;
         }
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> rejection = TopicCreation.rejection(request, running)
-                .or(() -> TopicCreation.versionRejection(request.name(), request.config(), running));
+        Optional<AdminResult> rejection = TopicCreation.mistake(request)
+                .or(() -> TopicCreation.versionRejection(request.name(), request.config(), running))
+                .<AdminResult>map(AdminResult.Rejected::new)
+                .or(() -> TopicCreation.missingBrokers(request, running).map(TopicRequestHandler::lacksBrokers));
         if (rejection.isPresent()) {
-            out.reply(requestId, new AdminResult.Rejected(rejection.get()));
+            out.reply(requestId, rejection.get());
             return;
         }
-        TopicState topic = TopicCreation.topic(request, newTopicId(), running.size());
-        List<List<Integer>> assignment =
-                request.assignment().isEmpty() ? place(request.placement(), topic, 0, running) : request.assignment();
+        TopicState topic = TopicCreation.topic(request, newTopicId(), running.size())
+                .scoped(TopicCreation.grows(request) ? GrowthScope.ALL : GrowthScope.NONE);
+        List<List<Integer>> assignment = request.assignment().isEmpty()
+                ? place(request.placement(), 0, topic.partitions(), topic.replicationFactor(), running)
+                : request.assignment();
         begin(requestId, topic, 0, assignment, brokers);
+    }
+
+    private static AdminResult lacksBrokers(String message) {
+        return new AdminResult.Rejected(message, true);
     }
 
     void createGroupsTopic(long requestId, CreateGroupsTopic request, Map<Integer, BrokerRegistration> brokers) {
@@ -98,7 +117,7 @@ final class TopicRequestHandler {
         } else {
             TopicState topic = GroupsTopicPolicy.topic(
                     name -> topics.containsKey(name) || changing.contains(name), random.nextLong(), request.minIsr());
-            int replicas = Math.min(GroupsTopicPolicy.REPLICAS, running.size());
+            int replicas = TopicCreation.initialReplicas(running.size());
             begin(requestId, topic, 0, ReplicaPlacement.spread(running, topic.partitions(), replicas, random), brokers);
         }
     }
@@ -118,16 +137,40 @@ final class TopicRequestHandler {
             return;
         }
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> rejection = TopicCreation.rejection(request, before, running);
+        TopicState current = before.withCurrentFactor(states);
+        Optional<AdminResult> rejection = TopicCreation.mistake(request, current, running.size())
+                .<AdminResult>map(AdminResult.Rejected::new)
+                .or(() ->
+                        TopicCreation.missingBrokers(request, current, running).map(TopicRequestHandler::lacksBrokers));
         if (rejection.isPresent()) {
-            out.reply(requestId, new AdminResult.Rejected(rejection.get()));
+            out.reply(requestId, rejection.get());
             return;
         }
+        int first = before.partitions();
         TopicState topic = before.withPartitions(request.partitions());
+        if (before.growth().isEnabled()
+                && !(before.grows() && request.assignment().isEmpty())) {
+            topic = topic.scoped(topic.growth().without(GrowthScope.range(first, topic.partitions())));
+        }
+        int replicas = TopicCreation.replicasOfAdded(current, running.size());
         List<List<Integer>> assignment = request.assignment().isEmpty()
-                ? place(request.placement(), topic, before.partitions(), running)
+                ? place(request.placement(), first, topic.partitions() - first, replicas, running)
                 : request.assignment();
-        begin(requestId, topic, before.partitions(), assignment, brokers);
+        begin(requestId, topic, first, assignment, brokers);
+    }
+
+    /** Starts removing partitions from the growth scope, unless the topic is busy. Returns true once they are out. */
+    boolean fixReplicas(UUID topicId, BigInteger partitions) {
+        TopicState before = topicsById.get(topicId);
+        if (before == null || before.growth().without(partitions).equals(before.growth())) {
+            return true;
+        }
+        if (!changing.contains(before.name())) {
+            TopicState topic = before.withPartitions(before.partitions())
+                    .scoped(before.growth().without(partitions));
+            begin(--lastOwnRequestId, topic, topic.partitions(), List.of(), Map.of());
+        }
+        return false;
     }
 
     /** Replies to a request whose change was stored. Returns the change, or null if the request is unknown. */
@@ -173,9 +216,11 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Unknown(TopicCreation.unknownMessage(request.topic())));
             return;
         }
+        TopicState basis =
+                request.changes().containsKey(AlterTopic.MIN_ISR) ? before.withCurrentFactor(states) : before;
         TopicState topic;
         try {
-            topic = TopicAlteration.altered(before, request.changes());
+            topic = TopicAlteration.altered(basis, request.changes());
         } catch (IllegalArgumentException rejected) {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
@@ -187,7 +232,9 @@ final class TopicRequestHandler {
         } else if (topic.equals(before)) {
             out.reply(requestId, new AdminResult.NoChange(TopicAlteration.sameMessage(before)));
         } else {
-            begin(requestId, topic, before.partitions(), List.of(), Map.of());
+            // The same min ISR is a change too if it applies to another replication factor.
+            TopicState next = topic.equals(basis) ? basis.withPartitions(basis.partitions()) : topic;
+            begin(requestId, next, before.partitions(), List.of(), Map.of());
         }
     }
 
@@ -268,7 +315,7 @@ final class TopicRequestHandler {
             int firstPartition,
             List<List<Integer>> assignment,
             Map<Integer, BrokerRegistration> brokers) {
-        List<PartitionState> states = new ArrayList<>(assignment.size());
+        List<PartitionState> initial = new ArrayList<>(assignment.size());
         for (List<Integer> replicas : assignment) {
             List<Replica> isr = new ArrayList<>(replicas.size());
             for (int broker : replicas) {
@@ -277,19 +324,18 @@ final class TopicRequestHandler {
                     isr.add(new Replica(broker, registration.incarnation()));
                 }
             }
-            states.add(PartitionState.initial(replicas, isr, topic.minIsr(), topic.durability(), controllerEpoch));
+            initial.add(PartitionState.initial(replicas, isr, topic.minIsr(), topic.durability(), controllerEpoch));
         }
-        TopicChange change = new TopicChange(topic, firstPartition, states);
+        TopicChange change = new TopicChange(topic, firstPartition, initial);
         inFlight.put(requestId, change);
         changing.add(topic.name());
         out.storeTopic(requestId, change);
     }
 
     private List<List<Integer>> place(
-            Placement placement, TopicState topic, int firstPartition, List<BrokerRegistration> running) {
-        int count = topic.partitions() - firstPartition;
+            Placement placement, int firstPartition, int count, int replicas, List<BrokerRegistration> running) {
         return switch (placement) {
-            case SPREAD -> ReplicaPlacement.spread(running, count, topic.replicationFactor(), random);
+            case SPREAD -> ReplicaPlacement.spread(running, count, replicas, random);
             case SEQUENTIAL ->
                 ReplicaPlacement.sequential(
                         running.stream()
@@ -298,7 +344,7 @@ final class TopicRequestHandler {
                                 .toList(),
                         firstPartition,
                         count,
-                        topic.replicationFactor());
+                        replicas);
         };
     }
 

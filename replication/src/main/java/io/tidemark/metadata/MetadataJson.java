@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.Endpoint;
+import io.tidemark.controller.GrowthScope;
 import io.tidemark.controller.Tombstone;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.controller.TopicState;
@@ -14,6 +15,7 @@ import io.tidemark.partition.Replica;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class MetadataJson {
     private static final JsonFactory FACTORY = new JsonFactory();
     private static final String NO_TOPIC = "{\"deletedTopicId\":\"";
+    private static final int HEX = 16;
 
     private MetadataJson() {}
 
@@ -81,6 +84,12 @@ public final class MetadataJson {
             json.writeNumberField("minIsr", topic.minIsr());
             json.writeStringField("durability", topic.durability().name());
             json.writeNumberField("revision", topic.revision());
+            if (topic.growth().isEnabled()) {
+                json.writeBooleanField("grows", true);
+            }
+            if (topic.growth().fixed().signum() > 0) {
+                json.writeStringField("fixedPartitions", topic.growth().fixed().toString(HEX));
+            }
             TopicConfig config = topic.config();
             // Brokers of version 0 read only these three. The effective limits keep them from deleting the segments
             // of a compacted topic.
@@ -90,7 +99,8 @@ public final class MetadataJson {
                 json.writeBooleanField(TopicConfig.UNCLEAN_ELECTION, true);
             }
             if (config.sinceVersion() > 0) {
-                json.writeObjectFieldStart("config");
+                // Brokers of version 1 would reject the whole topic for a policy that they do not know.
+                json.writeObjectFieldStart(config.sinceVersion() > 1 ? "config2" : "config");
                 for (Map.Entry<String, String> setting : config.toMap().entrySet()) {
                     json.writeStringField(setting.getKey(), setting.getValue());
                 }
@@ -109,13 +119,19 @@ public final class MetadataJson {
                 fields.intField("minIsr"),
                 fields.constant("durability", Durability.class),
                 fields.intField("revision"),
-                decodeConfig(fields)));
+                decodeConfig(fields),
+                new GrowthScope(
+                        fields.has("grows") && fields.booleanField("grows"),
+                        fields.has("fixedPartitions")
+                                ? new BigInteger(fields.text("fixedPartitions"), HEX)
+                                : BigInteger.ZERO)));
     }
 
     private static TopicConfig decodeConfig(JsonFields topic) {
         Map<String, String> overrides = new TreeMap<>();
-        if (topic.has("config")) {
-            JsonFields config = topic.objectField("config");
+        String field = topic.has("config2") ? "config2" : "config";
+        if (topic.has(field)) {
+            JsonFields config = topic.objectField(field);
             TopicConfig.NAMES.stream().filter(config::has).forEach(name -> overrides.put(name, config.text(name)));
         } else {
             for (String name : List.of(TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES)) {

@@ -81,7 +81,8 @@ final class TopicSurvey {
                 newest.minIsr(),
                 newest.durability(),
                 Math.addExact(newest.revision(), saved.isEmpty() ? 0 : RebuildPlanner.EPOCH_MARGIN),
-                saved.isEmpty() ? newest.config().with(KEEP_EVERYTHING) : newest.config());
+                saved.isEmpty() ? newest.config().with(KEEP_EVERYTHING) : newest.config(),
+                newest.growth());
         if (saved.isEmpty()) {
             warnings.add("no data directory has the settings, so retention is unlimited: topic=" + name
                     + ", partitions=" + topic.partitions()

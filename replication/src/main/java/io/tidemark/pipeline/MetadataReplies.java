@@ -2,6 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.ReplicaGrowth;
 import io.tidemark.controller.TopicState;
 import io.tidemark.controller.VersionedState;
 import io.tidemark.partition.Durability;
@@ -11,6 +12,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.security.internal.Caller;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.MetadataReplyEncoder;
@@ -20,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes metadata replies from a cluster image. */
@@ -101,10 +104,16 @@ final class MetadataReplies {
             states.add(state.state());
         }
         MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder partitions = topics.partitionsCount(ids.size());
+        boolean isGrowing = false;
         for (int i = 0; i < ids.size(); i++) {
+            isGrowing |= topic.lacksReplicas(i, states.get(i));
             encode(partitions.next(), ids.get(i).partition(), states.get(i));
         }
         Map<String, String> config = topic.config().toMap();
+        if (isGrowing) {
+            config = new TreeMap<>(config);
+            config.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(ReplicaGrowth.REPLICAS));
+        }
         MetadataReplyEncoder.TopicsEncoder.SettingsEncoder settings = topics.settingsCount(config.size());
         config.forEach((setting, value) -> settings.next().setting(setting).value(value));
         topics.name(name);

@@ -5,7 +5,9 @@ public final class AdminSettings {
     /** The total partition count. */
     public static final String PARTITIONS = "partitions";
 
+    /** In a metadata reply, the factor that a topic grows to; absent once it has grown. */
     public static final String REPLICATION_FACTOR = "replication.factor";
+
     public static final String MIN_ISR = "min.isr";
     /** REPLICATED or FSYNCED. */
     public static final String DURABILITY = "durability";

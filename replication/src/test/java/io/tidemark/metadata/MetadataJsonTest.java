@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.GrowthScope;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.controller.TopicState;
 import io.tidemark.partition.Durability;
@@ -12,6 +13,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
 import io.tidemark.wire.Schema;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +55,7 @@ class MetadataJsonTest {
         assertEquals(
                 "{\"broker\":3,\"incarnation\":12,\"intactSince\":5,\"storedSince\":4,"
                         + "\"host\":\"h\",\"port\":9092,\"lanes\":1,\"rack\":\"r\","
-                        + "\"storageId\":\"s\",\"status\":\"LEAVING\",\"schemaVersion\":1}",
+                        + "\"storageId\":\"s\",\"status\":\"LEAVING\",\"schemaVersion\":" + Schema.VERSION + "}",
                 text(MetadataJson.encode(new BrokerRegistration(
                         3,
                         12,
@@ -78,12 +80,23 @@ class MetadataJsonTest {
     @Test
     void shouldShowOlderBrokersUnlimitedRetentionForACompactedTopic() {
         TopicConfig config = new TopicConfig(Map.of("cleanup.policy", "compact", "retention.ms", "5"));
-        TopicState topic = new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config);
+        TopicState topic =
+                new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config, GrowthScope.NONE);
         String json = text(MetadataJson.encode(topic));
         assertTrue(
                 json.endsWith("\"retention.ms\":-1,\"retention.bytes\":-1,"
                         + "\"config\":{\"cleanup.policy\":\"compact\",\"retention.ms\":\"5\"}}"),
                 json);
+        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
+    }
+
+    @Test
+    void shouldStoreWhichPartitionsGrow() {
+        GrowthScope scope = new GrowthScope(true, BigInteger.valueOf(0x11));
+        TopicState topic =
+                new TopicState("t", new UUID(1, 2), 6, 1, 2, Durability.REPLICATED, 4, TopicConfig.DEFAULT, scope);
+        String json = text(MetadataJson.encode(topic));
+        assertTrue(json.endsWith("\"revision\":4,\"grows\":true,\"fixedPartitions\":\"11\"}"), json);
         assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
     }
 
@@ -102,7 +115,8 @@ class MetadataJsonTest {
                 1,
                 Durability.REPLICATED,
                 4,
-                TopicConfig.DEFAULT.with(Map.of("retention.ms", "5", "unclean.leader.election.enable", "true")));
+                TopicConfig.DEFAULT.with(Map.of("retention.ms", "5", "unclean.leader.election.enable", "true")),
+                GrowthScope.NONE);
         json = text(MetadataJson.encode(topic));
         assertTrue(json.endsWith("\"revision\":4,\"retention.ms\":5,\"unclean.leader.election.enable\":true}"), json);
         assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));

@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.wire.AdminReply;
@@ -87,6 +88,12 @@ final class AdminFaults implements FaultFamily {
                     client,
                     client.addPartitions(
                             topic, Math.max(partitions, cluster.oracle().admin().partitions(topic) + 1)));
+        } else if (fault.number() / 5 % 2 == 0 && !knobs.fsynced()) {
+            // Without a replication factor, the topic must grow onto the brokers that are down.
+            traceReply(
+                    client,
+                    client.createTopic(
+                            NewTopic.builder(topic).partitions(partitions).build()));
         } else {
             traceReply(
                     client,

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.pipeline.LaneView.ReplicaView;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -41,7 +42,7 @@ final class AdminModel {
         this.sometimes = sometimes;
     }
 
-    private record SeenTopic(String id, int partitions, int minIsr) {}
+    private record SeenTopic(String id, int partitions, int minIsr, boolean grows, BigInteger fixed) {}
 
     boolean exists(String name) {
         return topics.containsKey(name);
@@ -110,8 +111,12 @@ final class AdminModel {
             }
             topics.remove(name);
         } else {
-            SeenTopic next = new SeenTopic(Json.text(object, "topicId"), (int) Json.number(object, "partitions"), (int)
-                    Json.number(object, "minIsr"));
+            SeenTopic next = new SeenTopic(
+                    Json.text(object, "topicId"),
+                    (int) Json.number(object, "partitions"),
+                    (int) Json.number(object, "minIsr"),
+                    Boolean.TRUE.equals(object.get("grows")),
+                    new BigInteger(object.get("fixedPartitions") instanceof String bits ? bits : "0", 16));
             if (before != null && (!before.id.equals(next.id) || next.partitions < before.partitions)) {
                 throw new SimViolation(
                         "C-03", "a topic was overwritten: name=" + name + ", before=" + before + ", now=" + next);
@@ -229,10 +234,13 @@ final class AdminModel {
             if (!record.target().isEmpty()) {
                 return "a reassignment is in progress: partition=" + i + ", " + record;
             }
+            if (topic.grows && !topic.fixed.testBit(i) && record.assignment().size() < Math.min(3, trusted(cluster))) {
+                return "the partition has not grown: partition=" + i + ", " + record;
+            }
             SimBroker preferred = cluster.broker(record.assignment().get(0));
-            // If two witnesses had connections refused, the broker is considered dead until it restarts.
-            boolean isTrusted = cluster.network().refusedBy(preferred.machine) < 2;
-            if (isTrusted && record.leader().broker() != preferred.id && isOutOfBalance(preferred.id)) {
+            if (isTrusted(cluster, preferred)
+                    && record.leader().broker() != preferred.id
+                    && isOutOfBalance(preferred.id)) {
                 return "the preferred leader does not lead: partition=" + i + ", " + record;
             }
             if (record.isr().size() < record.assignment().size()) {
@@ -255,6 +263,17 @@ final class AdminModel {
             }
         }
         return "";
+    }
+
+    /** If two witnesses had connections refused, the broker is considered dead until it restarts. */
+    private static boolean isTrusted(SimCluster cluster, SimBroker broker) {
+        return cluster.network().refusedBy(broker.machine) < 2;
+    }
+
+    private static long trusted(SimCluster cluster) {
+        return cluster.brokers().stream()
+                .filter(broker -> isTrusted(cluster, broker))
+                .count();
     }
 
     /** Returns whether other brokers lead more than a tenth of the partitions that prefer this one. */

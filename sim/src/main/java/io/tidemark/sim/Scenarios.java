@@ -22,6 +22,7 @@ final class Scenarios {
             EpochScenarios.class,
             FullDiskScenarios.class,
             GroupScenarios.class,
+            GrowthScenarios.class,
             IsrScenarios.class,
             MoveScenarios.class,
             OutageScenarios.class,

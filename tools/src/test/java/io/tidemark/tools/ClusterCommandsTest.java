@@ -58,12 +58,14 @@ class ClusterCommandsTest {
         assertEquals(List.of("[\"orders\"]"), on("topic", "list", "--json").outLines());
 
         CommandRun described = on("topic", "describe", "orders");
-        assertEquals(4, described.outLines().size(), described.describe());
+        assertEquals(5, described.outLines().size(), described.describe());
+        assertTrue(described.outLines().get(4).endsWith("fewer than 3 replicas, and grows as brokers join"));
         assertTrue(
                 described.outLines().get(0).matches("topic=orders topicId=\\S{36} partitions=2 durability=REPLICATED"));
         assertTrue(described.outLines().get(2).matches(" +0 +1 +\\d+ +1 +- +1 +\\d+"), described.describe());
         CommandRun json = on("topic", "describe", "orders", "--json");
         assertTrue(json.out().contains("{\"partition\":0,\"leader\":1,"), json.describe());
+        assertTrue(json.out().contains("\"replicationFactor\":1,\"growing\":true"), json.describe());
 
         CommandRun produced = withInput("a=1\nb=2\na=3\n", "produce", "--topic", "orders", "--key-separator", "=");
         assertEquals(0, produced.exitCode(), produced.describe());
@@ -156,7 +158,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldApplyAssignmentsAndAddPartitions() {
+    void shouldApplyAssignmentsAndAddPartitions() throws IOException {
         CommandRun created = on("topic", "create", "placed", "--assignment", "1,1", "--min-isr", "1");
         assertEquals(List.of("created topic=placed partitions=2 replicationFactor=1"), created.outLines());
         CommandRun again = on("topic", "create", "placed", "--partitions", "7", "--if-not-exists");
@@ -175,7 +177,9 @@ class ClusterCommandsTest {
         assertOneLine(on("topic", "add-partitions", "placed", "--total", "5"), "already has this many partitions");
         assertOneLine(on("topic", "add-partitions", "placed", "--total", "2"), "partitions cannot be removed");
         assertOneLine(on("topic", "add-partitions", "absent", "--total", "2"), "unknown topic: topic=absent");
-        assertOneLine(on("topic", "create", "far", "--assignment", "1,9"), "runningBrokers=[1]");
+        assertOneLine(
+                on("topic", "create", "far", "--assignment", "1,9", "--command-config", briefTimeout()),
+                "runningBrokers=[1]");
         assertOneLine(
                 on("topic", "create", "far", "--assignment", "1", "--partitions", "2"), "omit the partition count");
         CommandRun broken = on("topic", "create", "far", "--assignment", "1:x");
@@ -271,10 +275,12 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldExplainWhatTheClusterRejects() {
+    void shouldExplainWhatTheClusterRejects() throws IOException {
         on("topic", "create", "there", "--partitions", "1");
         assertOneLine(on("topic", "create", "there"), "there");
-        assertOneLine(on("topic", "create", "many", "--replication-factor", "3"), "replication");
+        assertOneLine(
+                on("topic", "create", "many", "--replication-factor", "3", "--command-config", briefTimeout()),
+                "replication");
         assertOneLine(on("topic", "create", "bad/name"), "bad/name");
         assertOneLine(on("topic", "create", "none", "--partitions", "0"), "partitions");
         assertOneLine(on("topic", "describe", "absent"), "absent");
@@ -392,6 +398,12 @@ class ClusterCommandsTest {
         assertTrue(careless.err().contains("pass --accept-loss to confirm"), careless.describe());
         CommandRun unclean = on("topic", "elect-unclean", "orders", "--accept-loss");
         assertEquals(List.of("partitions=2 changed=0 refused=0"), unclean.outLines(), unclean.describe());
+    }
+
+    /** Returns a client configuration that shortens the wait for missing brokers. */
+    private String briefTimeout() throws IOException {
+        return Files.writeString(root.resolve("client.properties"), "request.timeout.ms=3000")
+                .toString();
     }
 
     private static void assertOneLine(CommandRun run, String mentioned) {

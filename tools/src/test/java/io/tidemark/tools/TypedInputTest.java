@@ -73,7 +73,11 @@ final class TypedInputTest {
     @Test
     void shouldNotLowerAConfiguredReplicationFactor() throws IOException {
         try (Broker alone = startBroker("alone", "default.replication.factor=2")) {
-            assertFails("replicationFactor=2", CommandRun.of("topic", "create", "t", "--brokers", alone.address()));
+            String brief = Files.writeString(directory.resolve("brief.properties"), "request.timeout.ms=3000")
+                    .toString();
+            assertFails(
+                    "replicationFactor=2",
+                    CommandRun.of("topic", "create", "t", "--brokers", alone.address(), "--command-config", brief));
         }
     }
 

@@ -71,10 +71,6 @@ public final class TidemarkCluster
         ports = builder.onePerBroker("ports", builder.ports);
         kafkaPorts = builder.onePerBroker("kafkaPorts", builder.kafkaPorts);
         settings = new HashMap<>(builder.settings);
-        if (builder.brokers == 2) {
-            // The brokers' own default would need a third.
-            settings.putIfAbsent("default.replication.factor", "2");
-        }
         topics = List.copyOf(builder.topics);
     }
 

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.controller.BrokerRegistration;
+import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.TopicState;
 import io.tidemark.kafka.AdminOutcome.Rejection;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -85,9 +87,11 @@ final class AdminExchange {
         }
     }
 
+    /** Returns a topic with its current replication factor. */
     TopicState existingTopic(String name) {
-        return broker.image()
-                .topic(name)
+        ClusterImage image = broker.image();
+        return image.topic(name)
+                .map(topic -> topic.withCurrentFactor(image::partition))
                 .orElseThrow(() -> new Rejection(
                         Errors.UNKNOWN_TOPIC_OR_PARTITION,
                         "unknown topic: topic=" + LogText.escape(name) + "; check its name"));
@@ -103,6 +107,23 @@ final class AdminExchange {
             AdminOperation operation, String topic, Map<String, String> settings, List<AdminCommand.Target> targets) {
         return new AdminCommand(
                 operation.code(), Math.min(timeoutMs / 2, REPLICA_WAIT_MAX_MS), topic, settings, targets);
+    }
+
+    /** Lets the controller wait for missing brokers for half of the time that the request has left. */
+    AdminCommand awaitingBrokers(AdminCommand command) {
+        long leftMs = timeoutMs - TimeUnit.NANOSECONDS.toMillis(broker.nowNs() - startNs);
+        return new AdminCommand(
+                command.operation(),
+                (int) Math.max(0, leftMs / 2),
+                command.topic(),
+                command.settings(),
+                command.targets());
+    }
+
+    /** Runs the checks of a request that only validates, after a short wait for brokers that have just started. */
+    void validate(BooleanSupplier lacksBrokers, Runnable checks, Consumer<AdminOutcome> done) {
+        ImageWait.until(
+                broker, call, image -> !lacksBrokers.getAsBoolean(), () -> done.accept(AdminOutcome.ofChecks(checks)));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.controller.AddPartitions;
+import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicState;
@@ -12,6 +13,7 @@ import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -45,7 +47,7 @@ final class CreatePartitionsHandler implements ApiHandler<CreatePartitionsReques
                 () -> call.reply(response));
     }
 
-    private static void add(
+    private void add(
             AdminExchange admin, CreatePartitionsTopic topic, boolean validateOnly, Consumer<AdminOutcome> done) {
         admin.requireOnTopic(Right.ADMIN, topic.name());
         List<List<Integer>> assignment = topic.assignments() == null
@@ -53,10 +55,17 @@ final class CreatePartitionsHandler implements ApiHandler<CreatePartitionsReques
                 : topic.assignments().stream()
                         .map(CreatePartitionsAssignment::brokerIds)
                         .toList();
-        Runnable checks =
-                () -> check(admin, new AddPartitions(topic.name(), topic.count(), Placement.SPREAD, assignment));
+        AddPartitions request = new AddPartitions(topic.name(), topic.count(), Placement.SPREAD, assignment);
+        Runnable checks = () -> check(admin, request);
+        BooleanSupplier lacksBrokers = () -> {
+            ClusterImage image = broker.image();
+            return image.topic(topic.name())
+                    .flatMap(known -> TopicCreation.missingBrokers(
+                            request, known.withCurrentFactor(image::partition), admin.runningBrokers()))
+                    .isPresent();
+        };
         if (validateOnly) {
-            done.accept(AdminOutcome.ofChecks(checks));
+            admin.validate(lacksBrokers, checks, done);
             return;
         }
         int first = topic.count() - assignment.size();
@@ -68,7 +77,7 @@ final class CreatePartitionsHandler implements ApiHandler<CreatePartitionsReques
                         .mapToObj(i -> new AdminCommand.Target("", first + i, assignment.get(i)))
                         .toList());
         admin.changeTopic(
-                command,
+                lacksBrokers.getAsBoolean() ? admin.awaitingBrokers(command) : command,
                 checks,
                 (outcome, reply) -> done.accept(
                         reply.code() == ErrorCode.NO_CHANGE

@@ -16,7 +16,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -70,23 +72,29 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         AdminCommand command =
                 admin.command(AdminOperation.CREATE_TOPIC, topic.name(), settings(topic), assignment(topic));
         CreateTopic parsed = parse(command);
-        List<BrokerRegistration> running = admin.runningBrokers();
+        Runnable checks = () -> checkAgainstCluster(parsed, admin.runningBrokers());
+        BooleanSupplier lacksBrokers = () ->
+                TopicCreation.missingBrokers(parsed, admin.runningBrokers()).isPresent();
+        Function<UUID, TopicState> expected =
+                id -> TopicCreation.topic(parsed, id, admin.runningBrokers().size());
         if (validateOnly) {
-            checkAgainstCluster(parsed, running);
-            created.put(topic.name(), TopicCreation.topic(parsed, AdminReply.NO_TOPIC, running.size()));
-            done.accept(AdminOutcome.OK);
+            admin.validate(lacksBrokers, checks, outcome -> {
+                if (outcome.isOk()) {
+                    created.put(topic.name(), expected.apply(AdminReply.NO_TOPIC));
+                }
+                done.accept(outcome);
+            });
             return;
         }
-        admin.changeTopic(command, () -> checkAgainstCluster(parsed, running), (outcome, reply) -> {
-            if (outcome.isOk()) {
-                created.put(
-                        topic.name(),
-                        broker.image()
-                                .topic(reply.topicId())
-                                .orElseGet(() -> TopicCreation.topic(parsed, reply.topicId(), running.size())));
-            }
-            done.accept(outcome);
-        });
+        admin.changeTopic(
+                lacksBrokers.getAsBoolean() ? admin.awaitingBrokers(command) : command, checks, (outcome, reply) -> {
+                    if (outcome.isOk()) {
+                        created.put(
+                                topic.name(),
+                                broker.image().topic(reply.topicId()).orElseGet(() -> expected.apply(reply.topicId())));
+                    }
+                    done.accept(outcome);
+                });
     }
 
     /** The controller would take a count of 0 for the default. */

@@ -134,7 +134,8 @@ class AdministrationTest {
         List<NewTopic> all = Stream.concat(invalid.keySet().stream(), Stream.of(topic("valid")))
                 .toList();
         for (boolean validateOnly : List.of(true, false)) {
-            var result = admin.createTopics(all, new CreateTopicsOptions().validateOnly(validateOnly));
+            var result = admin.createTopics(
+                    all, new CreateTopicsOptions().validateOnly(validateOnly).timeoutMs(6_000));
             invalid.forEach((topic, error) -> assertFails(error, result.values().get(topic.name())));
             assertEquals(2, result.numPartitions("valid").get());
             assertEquals(validateOnly, result.topicId("valid").get().equals(Uuid.ZERO_UUID));

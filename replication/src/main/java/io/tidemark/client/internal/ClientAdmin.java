@@ -27,9 +27,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Implements {@link Admin} with calls that run on the client agent. Thread-safe. */
 final class ClientAdmin implements Admin {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientAdmin.class);
+
     /** Retries on other brokers when a topic is unknown; about one second in total. */
     private static final int UNKNOWN_TOPIC_RETRIES = 20;
 
@@ -82,11 +86,24 @@ final class ClientAdmin implements Admin {
         }
         // Wait for the metadata, so that the caller can use the topic immediately.
         try {
-            context.agent().awaitFreshTopic(topic.name(), 0, Deadlines.left(nowNs(), deadlineNs));
+            final TopicDescription known =
+                    context.agent().awaitFreshTopic(topic.name(), 0, Deadlines.left(nowNs(), deadlineNs));
+            if (isCreated) {
+                warnIfGrowing(known);
+            }
         } catch (TidemarkException failure) {
             throw isCreated ? failure.withUnknownOutcome() : failure;
         }
         return isCreated;
+    }
+
+    private static void warnIfGrowing(TopicDescription topic) {
+        if (topic.isGrowing()) {
+            LOG.warn(
+                    "Topic {} has partitions with fewer than 3 replicas, and gets more as brokers join;"
+                            + " set a replication factor to choose the number yourself",
+                    topic.name());
+        }
     }
 
     @Override
@@ -108,7 +125,7 @@ final class ClientAdmin implements Admin {
                 deadlineNs);
         // Wait for the metadata, so that the next record with a key is routed by the new count.
         try {
-            context.agent().awaitFreshTopic(topic, total - 1, Deadlines.left(nowNs(), deadlineNs));
+            warnIfGrowing(context.agent().awaitFreshTopic(topic, total - 1, Deadlines.left(nowNs(), deadlineNs)));
         } catch (TidemarkException failure) {
             throw failure.withUnknownOutcome();
         }

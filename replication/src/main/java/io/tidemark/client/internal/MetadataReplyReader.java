@@ -6,6 +6,7 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.transport.Frame;
+import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.WireFormatException;
@@ -55,9 +56,10 @@ record MetadataReplyReader(
                 final String key = setting.setting();
                 settings.put(key, setting.value());
             }
+            final boolean isGrowing = settings.remove(AdminSettings.REPLICATION_FACTOR) != null;
             final String name = topic.name();
             if (code == ErrorCode.NONE) {
-                topics.add(new TopicDescription(name, id, partitions, settings));
+                topics.add(new TopicDescription(name, id, partitions, settings, isGrowing));
             } else {
                 failures.put(name, code);
             }

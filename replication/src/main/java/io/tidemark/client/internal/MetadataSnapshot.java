@@ -138,7 +138,8 @@ final class MetadataSnapshot {
                         newer(known.partitions().get(i), heard.partitions().get(i));
             }
         }
-        return new TopicDescription(known.name(), known.topicId(), List.of(partitions), heard.settings());
+        return new TopicDescription(
+                known.name(), known.topicId(), List.of(partitions), heard.settings(), heard.isGrowing());
     }
 
     private static PartitionDescription newer(PartitionDescription known, PartitionDescription heard) {

@@ -76,6 +76,7 @@ final class ActiveController
     private final Backoff backoff;
     private final Map<UUID, TopicState> topics = new HashMap<>();
     private final PendingAdminRequests requests;
+    private final BrokerWaits brokerWaits;
     private final TopicStorage storage;
     private final TopicRemoval removal;
     private final List<Retry> retries = new ArrayList<>();
@@ -110,6 +111,7 @@ final class ActiveController
         this.publisher = new StatePublisher(this, host.random());
         this.entries = new TopicEntries(host::malformedValue);
         this.requests = new PendingAdminRequests(brokerId);
+        this.brokerWaits = new BrokerWaits(coordination, calls, view, core::admin);
         this.storage = new TopicStorage(coordination, calls, leadership, this);
         this.removal = new TopicRemoval(coordination, calls, leadership, this);
         this.conductor = conductor;
@@ -137,6 +139,7 @@ final class ActiveController
             core.onBrokers(view.registrations());
             requests.brokersChanged(view.registrations().keySet());
             publisher.onBrokers(view.registrations(), now);
+            brokerWaits.brokersChanged();
         } else {
             startWhenKnown();
         }
@@ -155,7 +158,7 @@ final class ActiveController
         if (!isStarted || isClosed || !requests.hasRoom()) {
             return false;
         }
-        core.admin(requests.begin(reply, nowNs, waitNs), request);
+        brokerWaits.begin(requests.begin(reply, nowNs, waitNs), request, nowNs, waitNs);
         return true;
     }
 
@@ -164,7 +167,7 @@ final class ActiveController
         if (isClosed) {
             return 0;
         }
-        int count = publisher.tick(now) + requests.tick(now);
+        int count = publisher.tick(now) + requests.tick(now) + brokerWaits.tick(now);
         if (isStarted && nextExpiryNs - now <= 0) {
             nextExpiryNs = now + TopicRemoval.EXPIRY_INTERVAL_NS;
             removal.expireTombstones(host.nowMs());
@@ -190,6 +193,7 @@ final class ActiveController
         isClosed = true;
         core.resign();
         retries.clear();
+        brokerWaits.close();
         watch.close();
         DeletionInbox inbox = deletionInbox;
         if (inbox != null) {
@@ -423,7 +427,9 @@ final class ActiveController
 
     @Override
     public void reply(long requestId, AdminResult result) {
-        requests.reply(requestId, result);
+        if (!brokerWaits.withholds(requestId, result, nowNs)) {
+            requests.reply(requestId, result);
+        }
     }
 
     // TopicStorage.Term and AdminInboxes.Context

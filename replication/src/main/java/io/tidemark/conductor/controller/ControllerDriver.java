@@ -118,7 +118,7 @@ public final class ControllerDriver {
     /**
      * Submits an admin request.
      *
-     * @param waitNs how long to wait for brokers to acknowledge new replicas; 0 does not wait
+     * @param waitNs how long to wait for brokers to start and to acknowledge new replicas; 0 does not wait
      * @param reply receives the result, or null if the term ends first
      * @return false, without a reply, if this broker is not the active controller or too many requests are pending
      */

@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic create}. */
 @Command(name = "create", description = "Creates a topic.")
 final class TopicCreateCommand implements Callable<Integer> {
-    static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact "
-            + "or compact,delete), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
+    static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact, "
+            + "compact,delete or none), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
             + "max.compaction.lag.ms, segment.bytes, segment.ms or unclean.leader.election.enable (true or false). "
             + "May be repeated.";
 
@@ -41,7 +41,7 @@ final class TopicCreateCommand implements Callable<Integer> {
             names = "--replication-factor",
             paramLabel = "N",
             description = "Replicas per partition (default: from --assignment, or the broker's "
-                    + "default.replication.factor: 3, or 1 if the cluster has one broker).")
+                    + "default.replication.factor; without either, the topic grows to 3 as brokers join).")
     private @Nullable Integer replicationFactor;
 
     @Option(
@@ -100,7 +100,7 @@ final class TopicCreateCommand implements Callable<Integer> {
                 terminal.out()
                         .println((isCreated ? "created" : "exists") + " topic=" + name + " partitions="
                                 + made.partitions().size() + " replicationFactor="
-                                + made.partitions().get(0).assignment().size());
+                                + made.replicationFactor());
             }
         }
         return 0;

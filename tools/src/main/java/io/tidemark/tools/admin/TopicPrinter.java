@@ -3,6 +3,7 @@ package io.tidemark.tools.admin;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.controller.ReplicaGrowth;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -36,6 +37,10 @@ final class TopicPrinter {
                     brokers(partition.elr()),
                     brokers(partition.assignment()),
                     partition.minIsr());
+        }
+        if (topic.isGrowing()) {
+            out.println("warning: the topic has partitions with fewer than " + ReplicaGrowth.REPLICAS
+                    + " replicas, and grows as brokers join");
         }
     }
 
@@ -83,6 +88,8 @@ final class TopicPrinter {
                 json.writeEndObject();
             }
             json.writeEndArray();
+            json.writeNumberField("replicationFactor", topic.replicationFactor());
+            json.writeBooleanField("growing", topic.isGrowing());
             json.writeEndObject();
         });
     }

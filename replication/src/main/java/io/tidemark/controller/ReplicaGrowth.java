@@ -1,0 +1,171 @@
+package io.tidemark.controller;
+
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Adds replicas to the partitions of topics without a replication factor, until each has {@link #REPLICAS} or one on
+ * every running broker.
+ *
+ * <p>Each step is an ordinary reassignment that adds one broker. The effective min ISR therefore rises only once the
+ * new replica is in sync, and a new controller continues from the partition states.
+ *
+ * <p>A partition whose replicas an operator chooses leaves the topic's {@link GrowthScope}. That is stored before the
+ * reassignment, so that no controller can see the result and add a replica to it.
+ */
+public final class ReplicaGrowth {
+    public static final int REPLICAS = 3;
+
+    /** The partitions that copy their log to a new replica at the same time. */
+    static final int COPIES_MAX = 32;
+
+    private static final long STORE_INTERVAL_NS = 50_000_000L;
+
+    private final TopicRequestHandler topics;
+    private final Set<PartitionId> copying = new HashSet<>();
+    private final Set<PartitionId> queued = new LinkedHashSet<>();
+    /** The partitions that must leave the stored scope, by topic id. */
+    private final Map<UUID, BigInteger> toFix = new LinkedHashMap<>();
+
+    private boolean hasStored;
+    private long storedNs;
+
+    ReplicaGrowth(TopicRequestHandler topics) {
+        this.topics = topics;
+    }
+
+    /** Returns the next step of a partition, or queues the partition until {@link #tick} returns it. */
+    Optional<PartitionState> next(
+            PartitionId id, PartitionState state, Supplier<Map<Integer, BrokerRegistration>> live) {
+        TopicState topic = topics.find(id.topicId());
+        if (topic == null
+                || !topic.lacksReplicas(id.partition(), state)
+                || toFix.getOrDefault(id.topicId(), BigInteger.ZERO).testBit(id.partition())) {
+            forget(id);
+            return Optional.empty();
+        }
+        Map<Integer, BrokerRegistration> liveBrokers = live.get();
+        boolean isLed = LeaderSelector.isAlive(state.leader(), liveBrokers);
+        if (isLed
+                && state.adding().stream()
+                        .anyMatch(broker -> liveBrokers.containsKey(broker) && isBehind(state, broker))) {
+            queued.remove(id);
+            copying.add(id);
+            return Optional.empty();
+        }
+        Optional<PartitionState> step =
+                isLed && mayAdd(state, liveBrokers) ? withNewReplica(topic, id, state, liveBrokers) : Optional.empty();
+        if (step.isEmpty()) {
+            forget(id);
+        } else if (!copying.contains(id)) {
+            queued.add(id);
+            return Optional.empty();
+        }
+        return step;
+    }
+
+    private static boolean isBehind(PartitionState state, int broker) {
+        return state.isrIncarnation(broker) < 0;
+    }
+
+    /** A step whose new broker is gone is replaced. */
+    private static boolean mayAdd(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        return !state.isReassigning()
+                || (state.removing().isEmpty()
+                        && state.adding().size() == 1
+                        && !liveBrokers.containsKey(state.adding().get(0)));
+    }
+
+    private static Optional<PartitionState> withNewReplica(
+            TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        List<String> racks = liveBrokers.values().stream()
+                .filter(broker -> state.isReplica(broker.broker()))
+                .map(BrokerRegistration::rack)
+                .filter(rack -> !rack.isEmpty())
+                .toList();
+        List<BrokerRegistration> free = liveBrokers.values().stream()
+                .filter(broker -> broker.isRunning()
+                        && broker.schemaVersion() >= topic.config().sinceVersion()
+                        && !state.isReplica(broker.broker()))
+                .toList();
+        boolean hasOtherRack = free.stream().anyMatch(broker -> !racks.contains(broker.rack()));
+        List<Integer> candidates = free.stream()
+                .filter(broker -> !hasOtherRack || !racks.contains(broker.rack()))
+                .map(BrokerRegistration::broker)
+                .sorted()
+                .toList();
+        if (candidates.isEmpty()) {
+            return Optional.empty();
+        }
+        // The broker and its position vary, to spread the replicas and the preferred leaders.
+        int turn = (id.topicId().hashCode() >>> 2) + id.partition();
+        List<Integer> target = new ArrayList<>(state.assignment());
+        target.add(turn % (target.size() + 1), candidates.get(turn % candidates.size()));
+        return Optional.ofNullable(PartitionReassignment.start(id.toString(), state, target, liveBrokers)
+                .next());
+    }
+
+    /**
+     * Returns whether an operator's reassignment must wait until its partition has left the stored scope, and arranges
+     * for that. A target that keeps all replicas and uses every running broker is what growth would choose too.
+     */
+    boolean defers(
+            PartitionId id, PartitionState state, List<Integer> target, Map<Integer, BrokerRegistration> liveBrokers) {
+        TopicState topic = topics.find(id.topicId());
+        if (topic == null
+                || !topic.grows(id.partition())
+                || Math.min(target.size(), state.assignment().size()) >= REPLICAS) {
+            return false;
+        }
+        if (target.containsAll(state.assignment())
+                && target.containsAll(state.adding())
+                && liveBrokers.values().stream()
+                        .allMatch(broker -> !broker.isRunning() || target.contains(broker.broker()))) {
+            return false;
+        }
+        toFix.merge(id.topicId(), BigInteger.ONE.shiftLeft(id.partition()), BigInteger::or);
+        return true;
+    }
+
+    /** Stores changed scopes, and returns the queued partitions that may take their next step. */
+    List<PartitionId> tick(long nowNs) {
+        if (!toFix.isEmpty() && (!hasStored || nowNs - storedNs >= STORE_INTERVAL_NS)) {
+            hasStored = true;
+            storedNs = nowNs;
+            for (UUID topicId : List.copyOf(toFix.keySet())) {
+                if (topics.fixReplicas(topicId, toFix.getOrDefault(topicId, BigInteger.ZERO))) {
+                    toFix.remove(topicId);
+                }
+            }
+        }
+        if (queued.isEmpty() || copying.size() >= COPIES_MAX) {
+            return List.of();
+        }
+        List<PartitionId> admitted = new ArrayList<>();
+        for (Iterator<PartitionId> ids = queued.iterator(); ids.hasNext() && copying.size() < COPIES_MAX; ) {
+            PartitionId id = ids.next();
+            ids.remove();
+            copying.add(id);
+            admitted.add(id);
+        }
+        return admitted;
+    }
+
+    /** Frees the place of a partition that has no step to take. */
+    void forget(PartitionId id) {
+        queued.remove(id);
+        copying.remove(id);
+    }
+}
