@@ -67,7 +67,7 @@ final class MetadataReplies {
         for (String name : names) {
             TopicState topic = image.topic(name).orElse(null);
             if (isVisible(caller, name, !isListing && topic != null)) {
-                encode(topics.next(), name, topic, image);
+                encode(topics.next(), name, topic, image, request.actingVersion());
             } else {
                 // Clients of version 0 would retry any other code until they time out.
                 encodeFailure(
@@ -80,7 +80,11 @@ final class MetadataReplies {
     }
 
     private static void encode(
-            MetadataReplyEncoder.TopicsEncoder topics, String name, @Nullable TopicState topic, ClusterImage image) {
+            MetadataReplyEncoder.TopicsEncoder topics,
+            String name,
+            @Nullable TopicState topic,
+            ClusterImage image,
+            int version) {
         if (topic == null) {
             // Until a controller is known the topics may not be loaded, so the topic might exist.
             boolean isIncomplete = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
@@ -110,7 +114,8 @@ final class MetadataReplies {
             encode(partitions.next(), ids.get(i).partition(), states.get(i));
         }
         Map<String, String> config = topic.config().toMap();
-        if (isGrowing) {
+        // Older clients would report the entry as a setting of the topic.
+        if (isGrowing && version > 1) {
             config = new TreeMap<>(config);
             config.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(ReplicaGrowth.REPLICAS));
         }

@@ -91,6 +91,17 @@ class MetadataJsonTest {
     }
 
     @Test
+    void shouldShowOlderBrokersUnlimitedRetentionForATopicWithoutCleanup() {
+        TopicConfig config = new TopicConfig(Map.of("cleanup.policy", "none"));
+        TopicState topic =
+                new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config, GrowthScope.NONE);
+        String json = text(MetadataJson.encode(topic));
+        assertTrue(json.contains("\"retention.ms\":-1,\"retention.bytes\":-1,\"config2\":{"), json);
+        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
+        assertEquals(2, config.sinceVersion());
+    }
+
+    @Test
     void shouldStoreWhichPartitionsGrow() {
         GrowthScope scope = new GrowthScope(true, BigInteger.valueOf(0x11));
         TopicState topic =
