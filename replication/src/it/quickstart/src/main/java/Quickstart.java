@@ -1,5 +1,6 @@
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.NewTopic;
 import java.nio.file.Files;
 import java.time.Duration;
 
@@ -12,7 +13,7 @@ public class Quickstart {
                 .build();
         try (var broker = Broker.start(config);
                 var client = broker.client()) {
-            client.admin().createTopic("orders", 1, 1);
+            client.admin().createTopic(NewTopic.builder("orders").partitions(1).build());
             try (var producer = client.producer();
                     var consumer = client.consumer()) {
                 producer.send("orders", "customer-7".getBytes(), "two pears".getBytes()).join();

@@ -84,6 +84,25 @@ class FlowControlTest {
     }
 
     @Test
+    void shouldServeNewPartitionsWhenTheirCreationReturns() {
+        try (Cluster cluster = new Cluster(root)) {
+            cluster.startAll(2);
+            try (Client client = Client.connect(cluster.addresses())) {
+                client.admin().createTopic(TOPIC, 30, 2);
+                assertEquals(30, leaderEpochs(cluster));
+                client.admin().addPartitions(TOPIC, 60);
+                assertEquals(60, leaderEpochs(cluster));
+            }
+        }
+    }
+
+    private static long leaderEpochs(Cluster cluster) {
+        return cluster.running().stream()
+                .mapToLong(broker -> broker.counters().get("leader.epochs"))
+                .sum();
+    }
+
+    @Test
     void shouldKeepTheThrottleAcrossARestartUntilItIsCleared() {
         try (Cluster cluster = new Cluster(root)) {
             try (Client client = cluster.start(1).client()) {

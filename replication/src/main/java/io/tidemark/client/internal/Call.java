@@ -49,6 +49,11 @@ abstract class Call<T> implements ReplyHandler {
         return false;
     }
 
+    /** Returns the backoff before a retry. */
+    long pauseNs() {
+        return PAUSE_NS;
+    }
+
     abstract void encode(MessageWriter writer, long correlationId);
 
     /** Sends the encoded request. */
@@ -114,7 +119,7 @@ abstract class Call<T> implements ReplyHandler {
         if (pausing) {
             pausing = false;
             asked.clear();
-            askAtNs = Deadlines.after(nowNs, PAUSE_NS);
+            askAtNs = Deadlines.after(nowNs, pauseNs());
             return false;
         }
         if ((!asked.isEmpty() && !mayAskSeveral()) || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {

@@ -5,6 +5,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
@@ -36,6 +37,8 @@ final class ClientAdmin implements Admin {
 
     /** Retries on other brokers when a topic is unknown; about one second in total. */
     private static final int UNKNOWN_TOPIC_RETRIES = 20;
+
+    private static final long LEADER_WAIT_NS = 5_000_000_000L;
 
     private final ClientAgent.Context context;
 
@@ -90,11 +93,32 @@ final class ClientAdmin implements Admin {
                     context.agent().awaitFreshTopic(topic.name(), 0, Deadlines.left(nowNs(), deadlineNs));
             if (isCreated) {
                 warnIfGrowing(known);
+                awaitLeaders(known, deadlineNs);
             }
         } catch (TidemarkException failure) {
             throw isCreated ? failure.withUnknownOutcome() : failure;
         }
         return isCreated;
+    }
+
+    /**
+     * Waits briefly until the leaders have opened their new logs. The controller replies earlier, and a producer that
+     * does not retry, such as Kafka's with acks=0, would lose its first records.
+     */
+    private void awaitLeaders(TopicDescription topic, long deadlineNs) {
+        final long nowNs = nowNs();
+        final long untilNs = Deadlines.after(nowNs, Math.min(LEADER_WAIT_NS, Deadlines.left(nowNs, deadlineNs)));
+        try {
+            for (PartitionDescription partition : topic.partitions()) {
+                if (partition.leader() >= 0) {
+                    final TopicPartition name = new TopicPartition(topic.name(), partition.partition());
+                    var unused = context.agent()
+                            .ask(new OffsetsCall(name, OffsetsCall.NO_TIMESTAMP, context.metadata(), untilNs));
+                }
+            }
+        } catch (TidemarkException failure) {
+            LOG.debug("a new partition is not served yet: topic={}", topic.name(), failure);
+        }
     }
 
     private static void warnIfGrowing(TopicDescription topic) {
@@ -125,7 +149,10 @@ final class ClientAdmin implements Admin {
                 deadlineNs);
         // Wait for the metadata, so that the next record with a key is routed by the new count.
         try {
-            warnIfGrowing(context.agent().awaitFreshTopic(topic, total - 1, Deadlines.left(nowNs(), deadlineNs)));
+            final TopicDescription known =
+                    context.agent().awaitFreshTopic(topic, total - 1, Deadlines.left(nowNs(), deadlineNs));
+            warnIfGrowing(known);
+            awaitLeaders(known, deadlineNs);
         } catch (TidemarkException failure) {
             throw failure.withUnknownOutcome();
         }

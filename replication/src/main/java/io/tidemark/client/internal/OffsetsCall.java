@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     static final long NO_TIMESTAMP = -1;
 
+    private static final int QUICK_ATTEMPTS = 5;
+    private static final long QUICK_PAUSE_NS = 2_000_000L;
+
     /** {@code found} is null if nothing was searched for, or all committed records are older than the time. */
     record Offsets(
             UUID topicId, long start, long end, @Nullable OffsetAndTimestamp found, int foundEpoch) {}
@@ -31,6 +34,7 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     private final int epoch;
     private final Metadata metadata;
     private final LeaderRoute route = LeaderRoute.forReads();
+    private int attempts;
 
     OffsetsCall(TopicPartition name, long timestamp, Metadata metadata, long deadlineNs) {
         this(name, timestamp, FetchedEpochs.NO_EPOCH, metadata, deadlineNs);
@@ -59,6 +63,12 @@ final class OffsetsCall extends Call<OffsetsCall.Offsets> {
             metadata.refresh();
         }
         return leader;
+    }
+
+    @Override
+    long pauseNs() {
+        // A new leader needs a few milliseconds to open its log.
+        return ++attempts <= QUICK_ATTEMPTS ? QUICK_PAUSE_NS : super.pauseNs();
     }
 
     @Override
