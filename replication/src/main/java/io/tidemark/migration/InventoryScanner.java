@@ -93,7 +93,7 @@ final class InventoryScanner {
                 .flatMap(ReplicaMetadata::decode)
                 .filter(metadata -> metadata.topic().topicId().equals(topicId)
                         && metadata.topic().name().equals(name.topic()));
-        try (Log log = store.openLog(name, topicId, LogConfig.defaults())) {
+        try (Log log = store.openReplica(name, topicId, LogConfig.defaults(), () -> Log.NO_OFFSET)) {
             long lost = log.recoveryReport().lostOffsets();
             return new LogSummary(
                     name.topic(),

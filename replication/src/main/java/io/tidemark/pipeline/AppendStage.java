@@ -10,6 +10,7 @@ import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
 import io.tidemark.partition.EpochHistory;
@@ -180,7 +181,7 @@ final class AppendStage {
             append(event, partition, buffer);
         } catch (CorruptBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
-        } catch (InvalidBatchException e) {
+        } catch (InvalidBatchException | SizeLimitException e) {
             event.fail(ErrorCode.INVALID_REQUEST, e.getMessage());
         } catch (DiskFullException e) {
             fullLogs.add(partition, e);
