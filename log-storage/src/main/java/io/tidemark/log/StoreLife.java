@@ -76,17 +76,42 @@ public final class StoreLife {
     }
 
     /**
+     * Returns the first incarnation after the directory was last found to be a copy that may lack the latest records,
+     * flushed or not; 0 if it never was.
+     */
+    public long copiedAt() {
+        return storeMetadata.state().copy().copiedAt();
+    }
+
+    /** Returns false only if the previous run used these same files, so that the lock proves that it has ended. */
+    public boolean mayBeCopy() {
+        return storeMetadata.mayBeCopy();
+    }
+
+    /**
      * Begins an incarnation; durable when this returns.
      *
      * @param incarnation the incarnation of this start, above the previous one
-     * @return {@link #intactSince()} of this start: unchanged when the last stop was clean, or the machine and the
-     *     mount are still the same and so is the page cache; else the incarnation itself
+     * @return {@link #intactSince()} of this start: unchanged when the last stop was clean, or the machine, the
+     *     mount and the files are still the same and so is the page cache; else the incarnation itself
      * @throws StorageException if it may not be durable
      */
     public long beginIncarnation(long incarnation) {
+        return beginIncarnation(incarnation, false);
+    }
+
+    /**
+     * Begins an incarnation, like {@link #beginIncarnation(long)}.
+     *
+     * @param incarnation the incarnation of this start, above the previous one
+     * @param missedCheckpoints whether the coordination store is well ahead of {@link #metadataCheckpoint()}; a
+     *     directory that is not intact then counts as a {@linkplain #copiedAt() copy}
+     * @return {@link #intactSince()} of this start
+     */
+    public long beginIncarnation(long incarnation, boolean missedCheckpoints) {
         requireOpen.run();
         try {
-            return storeMetadata.beginIncarnation(incarnation);
+            return storeMetadata.beginIncarnation(incarnation, missedCheckpoints);
         } catch (final IOException e) {
             throw failed("incarnation cannot be recorded", e);
         }

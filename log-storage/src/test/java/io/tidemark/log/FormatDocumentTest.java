@@ -206,10 +206,12 @@ class FormatDocumentTest {
                         "controllerEpoch",
                         "timeMs",
                         "nanoTime",
-                        "wallClock")),
+                        "wallClock",
+                        "filesPlacedMs",
+                        "copiedAt")),
                 new TreeSet<>(state.keySet()));
         assertEquals(
-                List.of("1", "0", "6", "6", "6", "false", "8"),
+                List.of("1", "1", "6", "6", "6", "false", "8"),
                 Stream.of(
                                 "version",
                                 "run",
@@ -230,7 +232,7 @@ class FormatDocumentTest {
             }
         }
         assertEquals(
-                List.of("version=1", "incarnation=6", "run=0", "sizeBytes.orders-4=" + sizeBytes),
+                List.of("version=1", "incarnation=6", "run=1", "sizeBytes.orders-4=" + sizeBytes),
                 FormatReader.sealed(data.resolve("tidemark.clean-stop")));
         assertEquals(0, Files.size(data.resolve(".lock")));
         assertFalse(Files.exists(inLog("tidemark.failed")));

@@ -16,6 +16,7 @@ import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.ControlledShutdown;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.conductor.session.Registration;
+import io.tidemark.conductor.session.RegistrationProbe;
 import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.BrokerRegistration;
@@ -470,6 +471,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         @Override
         public void rejected(String reason) {
             fail(reason, null);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> probe(BrokerRegistration other) {
+            return RegistrationProbe.start(transport(), handshakes, other);
         }
 
         @Override

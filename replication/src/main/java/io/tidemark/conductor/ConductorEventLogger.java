@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.session.BrokerIdInUseException;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
@@ -136,6 +137,8 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
         lastFailure = String.valueOf(cause.getMessage());
         if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
             LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
+        } else if (cause instanceof BrokerIdInUseException) {
+            LOG.warn("Broker {} cannot register yet: {}", brokerId, cause.getMessage());
         } else if (cause instanceof DiskFullException) {
             LOG.warn("Broker {} is waiting for disk space: {}", brokerId, cause.getMessage());
         } else {

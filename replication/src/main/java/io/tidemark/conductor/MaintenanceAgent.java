@@ -171,7 +171,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return run(() -> {
             PartitionGauge gauge = new PartitionGauge();
             // Nothing at or above the high watermark is deleted, and nothing at all before there is one.
-            Log log = store.openLog(topicPartition, topicId, logConfig, gauge::highWatermark);
+            Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::highWatermark);
             ProducerTable producers = new ProducerTable();
             try {
                 log.producers().replay(producers::onBatch);
@@ -252,7 +252,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             }
             Log log;
             try {
-                log = store.openLog(topicPartition, topicId, logConfig, () -> NOTHING);
+                log = store.openReplica(topicPartition, topicId, logConfig, () -> NOTHING);
             } catch (CorruptLogException corrupt) {
                 // Its latest leader epoch is unknown.
                 return false;
@@ -296,13 +296,19 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
-    public CompletionStage<Kept> beginIncarnation(String cluster, long next) {
+    public boolean mayBeCopy() {
+        return store.life().mayBeCopy();
+    }
+
+    @Override
+    public CompletionStage<Kept> beginIncarnation(String cluster, long next, boolean missedCheckpoints) {
         return run(() -> {
             store.life().bind(cluster, brokerId);
             clusterId = Optional.of(cluster);
-            long intactSince = store.life().beginIncarnation(next);
+            long intactSince = store.life().beginIncarnation(next, missedCheckpoints);
             incarnation = next;
-            return new Kept(intactSince, store.life().storedSince());
+            return new Kept(
+                    intactSince, store.life().storedSince(), store.life().copiedAt());
         });
     }
 

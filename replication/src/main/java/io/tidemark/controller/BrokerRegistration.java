@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param storageId identifies the data directory
  * @param schemaVersion the wire schema version of the broker's release
  * @param kafka the address for Kafka clients, or null if the broker has none
+ * @param copiedAt the first incarnation after the directory was last restored from a copy, which may lack the latest
+ *     writes, fsynced or not; 0 if it never was
  */
 public record BrokerRegistration(
         int broker,
@@ -28,7 +30,8 @@ public record BrokerRegistration(
         String storageId,
         Status status,
         int schemaVersion,
-        @Nullable Endpoint kafka) {
+        @Nullable Endpoint kafka,
+        long copiedAt) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -55,7 +58,7 @@ public record BrokerRegistration(
 
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
     public long keptSince(Durability durability) {
-        return durability == Durability.FSYNCED ? storedSince : intactSince;
+        return durability == Durability.FSYNCED ? Math.max(storedSince, copiedAt) : intactSince;
     }
 
     public boolean isRunning() {
@@ -75,7 +78,8 @@ public record BrokerRegistration(
                 storageId,
                 Status.LEAVING,
                 schemaVersion,
-                kafka);
+                kafka,
+                copiedAt);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

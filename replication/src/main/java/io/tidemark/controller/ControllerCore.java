@@ -317,8 +317,8 @@ public final class ControllerCore {
 
     /**
      * Handles a partition with no replica that is known to hold all committed records. If all ISR and ELR members are
-     * back and can have lost only unflushed writes, as after a cluster-wide power failure, the most complete log wins.
-     * Any other case needs a topic that allows unclean election, or an operator.
+     * back and can have lost only their latest writes, to a power failure or a restore, the most complete log wins. Any
+     * other case needs a topic that allows unclean election, or an operator.
      */
     private Optional<PartitionState> withoutCleanCandidate(PartitionId id, PartitionState known) {
         boolean needsUncleanElection = LeaderSelector.needsUncleanElection(known, brokers);
@@ -332,10 +332,10 @@ public final class ControllerCore {
             return Optional.empty();
         }
         boolean mayLose = topics.isUncleanElectionAllowed(id.topicId());
-        boolean isDecided = LeaderSelector.haveAllMembersReported(known, brokers, wait.ends())
-                ? mayLose || LeaderSelector.areOnlyTailsLost(known, brokers)
-                : mayLose && wait.isExpired();
-        return isDecided ? LeaderSelector.unclean(known, liveBrokers, wait.ends()) : Optional.empty();
+        LogComparison logs = new LogComparison(known, brokers, wait.ends());
+        boolean isDecided = logs.isComplete() ? mayLose || logs.areOnlyTailsLost() : mayLose && wait.isExpired();
+        return logs.withoutLoss()
+                .or(() -> isDecided ? LeaderSelector.unclean(known, liveBrokers, wait.ends()) : Optional.empty());
     }
 
     /** Requests the log ends that are still unknown. If the leader is usable, only its log end matters. */

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  * <li>A leader keeps its role while it is registered under the incarnation in the partition state. A restarted process
  * never continues its old epoch.
  * <li>Only ISR and ELR members are electable, because they hold all committed records. The broker must be running and
- * have lost nothing since the incarnation of its entry. It is therefore electable after a process crash, but after a
- * power failure only under FSYNCED.
+ * have lost nothing since the incarnation of its entry. It is therefore electable after a process crash, but not after
+ * a power failure or a restore from a snapshot.
  * <li>ISR members that never stopped come first, then restarted ISR members, then ELR members. Assignment order breaks
  * ties.
  * <li>The new ISR is the leader plus the running members that never stopped; a dead incarnation would block the high
  * watermark. If that is below min ISR, the dropped members join the ELR under their old incarnations. Otherwise the ELR
  * is cleared.
- * <li>Without an electable replica the partition stays offline until a member returns or there is an unclean election;
- * see {@link UncleanElections}.
+ * <li>Without an electable replica the partition stays offline until a member returns or the logs are compared; see
+ * {@link LogComparison}.
  * <li>A leader that is still registered, but is confirmed dead or is shutting down, is replaced only by an ISR member
  * that never stopped.
  * </ol>
@@ -134,36 +133,47 @@ public final class LeaderSelector {
                         + ", replicas=" + order(state) + "; start a broker that holds one"));
     }
 
-    /** Elects the running replica with the greatest reported log end, as the only ISR member. */
+    /**
+     * Elects the running replica with the greatest reported log end, as the only ISR member. Members that have kept
+     * their fsynced data come first: another log can have a later epoch and still lack committed records.
+     */
     static Optional<PartitionState> unclean(
             PartitionState state, Map<Integer, BrokerRegistration> liveBrokers, Map<Replica, LogEnd> ends) {
+        List<Replica> usable = running(state, withoutCorrupt(liveBrokers, ends));
+        List<Replica> kept = usable.stream()
+                .filter(replica -> hasKept(state, liveBrokers.get(replica.broker())))
+                .toList();
+        return farthest(kept.isEmpty() ? usable : kept, ends).map(state::withUncleanLeader);
+    }
+
+    /** Returns whether the broker is an ISR or ELR member that knows of no loss of committed records. */
+    static boolean hasKept(PartitionState state, @Nullable BrokerRegistration registration) {
+        return registration != null
+                && entryOf(state, registration.broker()) >= registration.keptSince(state.durability());
+    }
+
+    /** Returns the incarnation of the broker's ISR or ELR entry, or -1. */
+    static long entryOf(PartitionState state, int broker) {
+        return Math.max(state.isrIncarnation(broker), state.elrIncarnation(broker));
+    }
+
+    /** Returns the first of the replicas with the greatest reported log end. */
+    static Optional<Replica> farthest(List<Replica> replicas, Map<Replica, LogEnd> ends) {
         Replica leader = null;
         LogEnd farthest = null;
-        for (Replica replica : running(state, withoutCorrupt(liveBrokers, ends))) {
+        for (Replica replica : replicas) {
             LogEnd end = ends.get(replica);
             if (leader == null || (end != null && (farthest == null || end.compareTo(farthest) > 0))) {
                 leader = replica;
                 farthest = end;
             }
         }
-        return Optional.ofNullable(leader).map(state::withUncleanLeader);
+        return Optional.ofNullable(leader);
     }
 
     /** Returns whether the partition has neither a live leader nor an electable replica. */
     static boolean needsUncleanElection(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         return !isAlive(state.leader(), brokers) && elect(state, brokers) == null;
-    }
-
-    /** Returns whether every ISR and ELR member is running and has reported the end of an uncorrupted log. */
-    static boolean haveAllMembersReported(
-            PartitionState state, Map<Integer, BrokerRegistration> brokers, Map<Replica, LogEnd> ends) {
-        return members(state).allMatch(member -> {
-            BrokerRegistration registration = brokers.get(member.broker());
-            return registration != null
-                    && registration.isRunning()
-                    && ends.containsKey(new Replica(member.broker(), registration.incarnation()))
-                    && !isCorrupt(registration, ends);
-        });
     }
 
     private static boolean isCorrupt(BrokerRegistration registration, Map<Replica, LogEnd> ends) {
@@ -175,21 +185,6 @@ public final class LeaderSelector {
         Map<Integer, BrokerRegistration> withoutCorrupt = new HashMap<>(liveBrokers);
         withoutCorrupt.values().removeIf(registration -> isCorrupt(registration, ends));
         return withoutCorrupt;
-    }
-
-    /**
-     * Returns whether every ISR and ELR member is registered and still has all its fsynced data. That holds after a
-     * power failure, but not after a disk failed or was replaced.
-     */
-    static boolean areOnlyTailsLost(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
-        return members(state).allMatch(member -> {
-            BrokerRegistration registration = brokers.get(member.broker());
-            return registration != null && member.incarnation() >= registration.storedSince();
-        });
-    }
-
-    private static Stream<Replica> members(PartitionState state) {
-        return Stream.concat(state.isr().stream(), state.elr().stream());
     }
 
     /** Returns the running replicas: ISR members, then ELR members, then the rest, each in assignment order. */
@@ -209,7 +204,7 @@ public final class LeaderSelector {
                 .toList();
     }
 
-    private static PartitionState withNewLeader(
+    static PartitionState withNewLeader(
             PartitionState state, Replica leader, Map<Integer, BrokerRegistration> brokers) {
         List<Replica> isr = new ArrayList<>();
         List<Replica> elr = new ArrayList<>();
@@ -232,7 +227,7 @@ public final class LeaderSelector {
         for (int broker : order(state)) {
             long entry = state.isrIncarnation(broker);
             BrokerRegistration registration = brokers.get(broker);
-            if (registration != null && isElectable(entry, registration, state)) {
+            if (registration != null && isElectable(entry, registration)) {
                 if (entry == registration.incarnation()) {
                     return new Replica(broker, entry);
                 }
@@ -247,7 +242,7 @@ public final class LeaderSelector {
     private static @Nullable Replica electEligible(PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         for (int broker : order(state)) {
             BrokerRegistration registration = brokers.get(broker);
-            if (registration != null && isElectable(state.elrIncarnation(broker), registration, state)) {
+            if (registration != null && isElectable(state.elrIncarnation(broker), registration)) {
                 return new Replica(broker, registration.incarnation());
             }
         }
@@ -264,8 +259,8 @@ public final class LeaderSelector {
         return order;
     }
 
-    private static boolean isElectable(long entry, BrokerRegistration registration, PartitionState state) {
-        return entry >= registration.keptSince(state.durability())
+    private static boolean isElectable(long entry, BrokerRegistration registration) {
+        return entry >= registration.intactSince()
                 && entry <= registration.incarnation()
                 && registration.isRunning()
                 && entry >= 0;

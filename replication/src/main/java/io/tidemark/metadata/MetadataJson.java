@@ -43,6 +43,9 @@ public final class MetadataJson {
             json.writeNumberField("incarnation", registration.incarnation());
             json.writeNumberField("intactSince", registration.intactSince());
             json.writeNumberField("storedSince", registration.storedSince());
+            if (registration.copiedAt() > 0) {
+                json.writeNumberField("copiedAt", registration.copiedAt());
+            }
             json.writeStringField("host", registration.host());
             json.writeNumberField("port", registration.port());
             json.writeNumberField("lanes", registration.lanes());
@@ -72,7 +75,8 @@ public final class MetadataJson {
                 fields.text("storageId"),
                 fields.constant("status", BrokerRegistration.Status.class),
                 fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0,
-                fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null));
+                fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null,
+                fields.has("copiedAt") ? fields.longField("copiedAt") : 0));
     }
 
     public static byte[] encode(TopicState topic) {

@@ -225,7 +225,8 @@ class IsrProposalsTest implements IsrProposals.Events {
                 "storage-3",
                 BrokerRegistration.Status.LEAVING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));

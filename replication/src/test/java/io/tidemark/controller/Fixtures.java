@@ -30,7 +30,8 @@ final class Fixtures {
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
@@ -46,7 +47,8 @@ final class Fixtures {
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -62,7 +64,8 @@ final class Fixtures {
                 broker.storageId(),
                 BrokerRegistration.Status.LEAVING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

@@ -44,30 +44,6 @@ class LeaderSelectorTest {
         assertEquals(10, next.partitionEpoch());
     }
 
-    // FSYNCED: after a cluster-wide power failure, the preferred replica leads.
-    @Test
-    void shouldElectAMemberThatLostPowerWhereRecordsWereFsynced() {
-        BrokerRegistration[] all = {broker(1, 11, 11, 10), broker(2, 21, 21, 20), broker(3, 31, 31, 30)};
-        PartitionState fsynced = state(A, List.of(A, B, C), List.of(), Durability.FSYNCED);
-        PartitionState next = elected(fsynced, all);
-
-        assertEquals(new Replica(1, 11), next.leader());
-        assertEquals(List.of(new Replica(1, 11)), next.isr());
-        assertEquals(List.of(B, C), next.elr());
-        assertTrue(select(ALL_IN_SYNC, all).isEmpty());
-    }
-
-    // FSYNCED: neither an ISR nor an ELR member that may have lost fsynced data is electable.
-    @Test
-    void shouldNotElectAReplicaThatMayHaveLostFsyncedRecords() {
-        PartitionState fsynced = state(A, List.of(A), List.of(B), Durability.FSYNCED);
-        assertTrue(select(fsynced, broker(1, 11, 11, 11)).isEmpty());
-        assertTrue(select(fsynced, broker(1, 11, 11, 11), broker(2, 21, 21, 21)).isEmpty());
-        assertEquals(
-                new Replica(2, 21),
-                elected(fsynced, broker(1, 11, 11, 11), broker(2, 21, 21, 20)).leader());
-    }
-
     // The leader is registered, but dead: only a member of the stored ISR that never stopped can follow.
     @Test
     void shouldReplaceALeaderThatIsProvenDead() {

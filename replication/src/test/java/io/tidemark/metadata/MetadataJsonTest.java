@@ -68,7 +68,8 @@ class MetadataJsonTest {
                         "s",
                         BrokerRegistration.Status.LEAVING,
                         Schema.VERSION,
-                        null))));
+                        null,
+                        0))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
                         + "\"replicationFactor\":2,\"minIsr\":1,\"durability\":\"FSYNCED\",\"revision\":0}",
@@ -187,7 +188,8 @@ class MetadataJsonTest {
                 valid,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);
 

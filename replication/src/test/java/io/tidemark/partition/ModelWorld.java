@@ -222,7 +222,8 @@ final class ModelWorld {
                         "",
                         BrokerRegistration.Status.RUNNING,
                         Schema.VERSION,
-                        null));
+                        null,
+                        0));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 

@@ -67,7 +67,8 @@ final class LaneCluster implements AutoCloseable {
                         "storage-" + node.id,
                         BrokerRegistration.Status.RUNNING,
                         Schema.VERSION,
-                        null));
+                        null,
+                        0));
             }
         }
         for (LaneNode node : nodes) {

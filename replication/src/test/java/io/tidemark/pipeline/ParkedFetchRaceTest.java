@@ -167,7 +167,8 @@ class ParkedFetchRaceTest {
                     "",
                     BrokerRegistration.Status.RUNNING,
                     Schema.VERSION,
-                    null);
+                    null,
+                    0);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

@@ -129,6 +129,16 @@ public interface FileSystem {
     long lastModifiedMs(Path path) throws IOException;
 
     /**
+     * Returns a file's status change time (ctime), which a copy of the file cannot preserve.
+     *
+     * @param path the path of the file or directory
+     * @return milliseconds since the epoch; 0 if unknown, which is the default
+     */
+    default long statusChangedMs(Path path) {
+        return 0;
+    }
+
+    /**
      * Sets a file's modification time, so that a compacted segment keeps its age across restarts. The default does
      * nothing.
      *

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -159,6 +160,15 @@ public final class SystemFileSystem implements FileSystem {
     @Override
     public long lastModifiedMs(Path path) throws IOException {
         return Files.getLastModifiedTime(path).toMillis();
+    }
+
+    @Override
+    public long statusChangedMs(Path path) {
+        try {
+            return ((FileTime) Files.getAttribute(path, "unix:ctime")).toMillis();
+        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+            return 0;
+        }
     }
 
     @Override

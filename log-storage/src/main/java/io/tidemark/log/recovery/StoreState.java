@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param mountId mount on which it was last used
  * @param controllerEpoch highest one seen, -1 when none was
  * @param clock what the store's clock said
+ * @param copy identifies a restored copy
  */
 public record StoreState(
         long run,
@@ -31,12 +32,13 @@ public record StoreState(
         String bootId,
         String mountId,
         long controllerEpoch,
-        ClockCheckpoint clock) {
+        ClockCheckpoint clock,
+        CopyEvidence copy) {
     /** Represents a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
     /** A directory that was never used. */
     public static final StoreState NEW =
-            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW);
+            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW, CopyEvidence.NONE);
 
     /**
      * Returns whether the page cache of the last use is still there.
@@ -58,19 +60,46 @@ public record StoreState(
                 bootId,
                 mountId,
                 controllerEpoch,
-                note);
+                note,
+                copy);
     }
 
     /** The state after records were lost that may have been flushed. */
     public StoreState withLoss() {
         return new StoreState(
-                run, incarnation, intactSince, -1, true, machineEnded, bootId, mountId, controllerEpoch, clock);
+                run, incarnation, intactSince, -1, true, machineEnded, bootId, mountId, controllerEpoch, clock, copy);
+    }
+
+    /** The same state under the next run number. */
+    public StoreState withNextRun() {
+        return new StoreState(
+                run + 1,
+                incarnation,
+                intactSince,
+                storedSince,
+                lossPossible,
+                machineEnded,
+                bootId,
+                mountId,
+                controllerEpoch,
+                clock,
+                copy);
     }
 
     /** The state after a controller epoch was seen. */
     public StoreState withControllerEpoch(long epoch) {
         return new StoreState(
-                run, incarnation, intactSince, storedSince, lossPossible, machineEnded, bootId, mountId, epoch, clock);
+                run,
+                incarnation,
+                intactSince,
+                storedSince,
+                lossPossible,
+                machineEnded,
+                bootId,
+                mountId,
+                epoch,
+                clock,
+                copy);
     }
 
     String encode() {
@@ -80,7 +109,8 @@ public record StoreState(
                 + lossPossible + "\nmachineEnded=" + machineEnded + "\nbootId=" + bootId + "\nmountId=" + mountId
                 + "\ncontrollerEpoch="
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
-                + clock.wallClock().encode() + "\n";
+                + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
+                + copy.copiedAt() + "\n";
     }
 
     /**
@@ -117,7 +147,10 @@ public record StoreState(
                     new ClockCheckpoint(
                             Long.parseLong(values.getOrDefault("timeMs", "0")),
                             Long.parseLong(values.getOrDefault("nanoTime", "0")),
-                            WallClockHistory.parse(values.getOrDefault("wallClock", ""))));
+                            WallClockHistory.parse(values.getOrDefault("wallClock", ""))),
+                    new CopyEvidence(
+                            Long.parseLong(values.getOrDefault("filesPlacedMs", "0")),
+                            Long.parseLong(values.getOrDefault("copiedAt", "0"))));
         } catch (final NumberFormatException e) {
             return null;
         }

@@ -43,6 +43,7 @@ public final class StoreMetadata {
     private final StoreFiles files;
     private final StoreClock clock;
     private final OffsetCheckpoints offsets;
+    private final CopyDetector copies;
     private final String bootId;
     private final String mountId;
     private final boolean isMachineSame;
@@ -71,6 +72,7 @@ public final class StoreMetadata {
         this.mountId = fileSystem.mountId(directory);
         this.identity = files.openIdentity();
         this.state = files.readState();
+        this.copies = new CopyDetector(fileSystem, directory, state);
         this.isMachineSame = state.isSameMachine(bootId, mountId);
         this.clock = new StoreClock(
                 epochClock, nanoClock, state.clock(), !bootId.isEmpty() && bootId.equals(state.bootId()));
@@ -169,6 +171,11 @@ public final class StoreMetadata {
         return state;
     }
 
+    /** Whether the last run may have used other files, in which case the lock does not prove that it has ended. */
+    public boolean mayBeCopy() {
+        return !isMachineSame || copies.areFilesReplaced();
+    }
+
     /** Whether the run before this one ended cleanly. */
     public boolean wasCleanlyStopped() {
         return unrecoveredAtStop != null;
@@ -205,9 +212,13 @@ public final class StoreMetadata {
                 recordMissing();
                 orphaned.forEach(offsets::forget);
             }
-            final boolean loss = state.lossPossible() || (unrecoveredAtStop == null && !isMachineSame);
+            final boolean loss = state.lossPossible() || (unrecoveredAtStop == null && mayBeCopy());
+            // The original may have been written to after the copy was taken, unless it had stopped cleanly.
+            final boolean isSnapshot = unrecoveredAtStop == null && copies.areFilesReplaced();
+            final long copiedAt =
+                    isSnapshot ? state.incarnation() + 1 : state.copy().copiedAt();
             // A new run number invalidates the old marker, even if it is restored.
-            begin(state.run() + 1, state.incarnation(), state.intactSince(), state.storedSince(), loss);
+            begin(state.run() + 1, state.incarnation(), state.intactSince(), state.storedSince(), loss, copiedAt);
         }
     }
 
@@ -261,7 +272,8 @@ public final class StoreMetadata {
         return !isClean(partition) || isRejected(logDir) || (closedBytes > 0 && sizeOf(logDir) < closedBytes);
     }
 
-    private void begin(long run, long incarnation, long intactSince, long storedSince, boolean lossPossible)
+    private void begin(
+            long run, long incarnation, long intactSince, long storedSince, boolean lossPossible, long copiedAt)
             throws IOException {
         final StoreState next = new StoreState(
                 run,
@@ -273,7 +285,8 @@ public final class StoreMetadata {
                 bootId,
                 mountId,
                 state.controllerEpoch(),
-                clock.checkpoint());
+                clock.checkpoint(),
+                copies.evidence(copiedAt));
         offsets.beginRun();
         files.writeState(next);
         files.removeCleanStop();
@@ -282,7 +295,12 @@ public final class StoreMetadata {
     }
 
     /** Begins an incarnation durably. */
-    public synchronized long beginIncarnation(long incarnation) throws IOException {
+    public long beginIncarnation(long incarnation) throws IOException {
+        return beginIncarnation(incarnation, false);
+    }
+
+    /** The same, where {@code missedCheckpoints} is evidence of a copy unless the directory is provably intact. */
+    public synchronized long beginIncarnation(long incarnation, boolean missedCheckpoints) throws IOException {
         if (incarnation <= state.incarnation()) {
             throw new IllegalArgumentException("incarnation must increase: incarnation=" + incarnation + ", previous="
                     + state.incarnation() + "; take a new one from the coordination service");
@@ -296,7 +314,12 @@ public final class StoreMetadata {
         // Flushed data survives a machine crash. Earlier versions lack storedSince, for which intactSince is a safe
         // bound.
         final boolean isStored = state.storedSince() >= 0 && !isOlderCopy;
-        begin(state.run(), incarnation, since, isStored ? state.storedSince() : since, false);
+        final boolean isCopy = isOlderCopy || (missedCheckpoints && !isIntact);
+        // An empty or failed directory may lack more than its latest records, so it does not count as a copy.
+        final long copiedAt = state.storedSince() < 0
+                ? 0
+                : isCopy ? incarnation : state.copy().copiedAt();
+        begin(state.run(), incarnation, since, isStored ? state.storedSince() : since, false, copiedAt);
         return since;
     }
 
@@ -433,6 +456,12 @@ public final class StoreMetadata {
                 } else if (closedSizes.containsKey(partition.toString())) {
                     sizes.put(partition.toString(), closedSizes.get(partition.toString()));
                 }
+            }
+            if (state.incarnation() >= 0) {
+                // A snapshot of this run that is copied over the directory must not match the marker.
+                final StoreState next = state.withNextRun();
+                files.writeState(next);
+                state = next;
             }
             files.writeCleanStop(state, new CleanShutdownMarker(unrecovered, sizes));
         }

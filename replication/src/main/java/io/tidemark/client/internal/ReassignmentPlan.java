@@ -77,6 +77,7 @@ final class ReassignmentPlan {
                 "",
                 broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
     }
 }

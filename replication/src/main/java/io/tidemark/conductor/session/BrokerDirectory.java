@@ -11,8 +11,12 @@ public interface BrokerDirectory {
      *
      * @param intactSince no write can have been lost since this incarnation
      * @param storedSince no fsynced write can have been lost since this incarnation
+     * @param copiedAt the directory is a copy that may lack any write before this incarnation; 0 if it is not
      */
-    record Kept(long intactSince, long storedSince) {}
+    record Kept(long intactSince, long storedSince, long copiedAt) {}
+
+    /** Returns false only if the directory lock proves that the previous process has ended. */
+    boolean mayBeCopy();
 
     /** Returns the cluster id; empty if the directory has never joined a cluster. */
     Optional<String> clusterId();
@@ -23,8 +27,10 @@ public interface BrokerDirectory {
     /**
      * Binds the directory to the cluster and persists an incarnation before its first use. Fails with {@link
      * io.tidemark.log.StorageException} on an I/O error, or if the directory belongs to another cluster.
+     *
+     * @param missedCheckpoints whether the coordination store is well ahead of {@link #metadataCheckpoint}
      */
-    CompletionStage<Kept> beginIncarnation(String clusterId, long incarnation);
+    CompletionStage<Kept> beginIncarnation(String clusterId, long incarnation, boolean missedCheckpoints);
 
     /**
      * Persists that all incarnations so far may have lost data. Succeeds even on an I/O error: this process remembers

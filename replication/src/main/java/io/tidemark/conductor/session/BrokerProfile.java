@@ -40,6 +40,7 @@ public record BrokerProfile(
                 storageId,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                kafka);
+                kafka,
+                kept.copiedAt());
     }
 }

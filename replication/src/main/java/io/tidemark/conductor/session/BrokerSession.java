@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  * {@link State} advances in declaration order and returns to WAITING after a failure.
  *
  * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
- * outcome succeeded. If it has this directory's storage id, it is stale (this process holds the directory lock) and is
- * deleted conditionally. Otherwise another broker has the same id, and this one fails.
+ * outcome succeeded. If it has another storage id, another broker has the same id, and this one fails. If it was made
+ * from these same files, it is stale (this process holds the directory lock) and is deleted conditionally. Otherwise
+ * this directory may be a copy of a running broker's, and the registered address is probed first.
  */
 public final class BrokerSession {
     /** The progress of the current registration attempt. */
@@ -70,10 +71,14 @@ public final class BrokerSession {
         void rejected(String reason);
 
         void attemptFailed(Throwable cause);
+
+        /** Asks whether a registered incarnation is serving at its address. Completing the result ends the probe. */
+        CompletableFuture<Boolean> probe(BrokerRegistration other);
     }
 
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final Coordination coordination;
     private final CoordinationCalls calls;
@@ -81,6 +86,7 @@ public final class BrokerSession {
     private final BrokerProfile profile;
     private final RandomGenerator random;
     private final Events events;
+
     private final Backoff backoff;
     private State state = State.WAITING;
     private long nextAttemptNs;
@@ -97,6 +103,12 @@ public final class BrokerSession {
     private boolean hasLapsed;
     /** A running broker waits for disk space or file descriptors, whereas a starting one reports the problem. */
     private boolean hasRegistered;
+
+    /** The first incarnation that this process began. */
+    private long firstIncarnation = Long.MAX_VALUE;
+
+    private @Nullable CompletableFuture<Boolean> probe;
+    private long probeDeadlineNs;
 
     public BrokerSession(
             Coordination coordination,
@@ -119,6 +131,14 @@ public final class BrokerSession {
         nowNs = now;
         if (state == State.WAITING && (nextAttemptNs == Long.MIN_VALUE || nextAttemptNs - now <= 0)) {
             open();
+            return 1;
+        }
+        if (probe != null && probeDeadlineNs - now <= 0) {
+            failed(
+                    attempt,
+                    new BrokerIdInUseException(
+                            "the broker id is registered by a process that does not reply:" + " brokerId="
+                                    + profile.brokerId() + "; waiting for it to reply or for its session to expire"));
             return 1;
         }
         if (state == State.REGISTERED && session != null && !session.isValid(Duration.ZERO)) {
@@ -207,6 +227,7 @@ public final class BrokerSession {
     public CompletionStage<Void> close() {
         state = State.CLOSED;
         attempt++;
+        endProbe();
         registration = null;
         Session current = session;
         if (current == null) {
@@ -218,8 +239,16 @@ public final class BrokerSession {
         return ended;
     }
 
+    private void endProbe() {
+        if (probe != null) {
+            probe.complete(false);
+            probe = null;
+        }
+    }
+
     private void endAttempt() {
         attempt++;
+        endProbe();
         registration = null;
         Session old = session;
         if (old != null) {
@@ -334,7 +363,7 @@ public final class BrokerSession {
                     .orElse(0L);
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
-            begin(current, with, clusterId, incarnation, found.incarnation());
+            begin(current, with, clusterId, incarnation, found);
         } catch (MetadataFormatException broken) {
             reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
         }
@@ -376,8 +405,7 @@ public final class BrokerSession {
             registeredAs(new Registration(
                     clusterId, other, entry.version(), found.incarnation().get().version(), with));
         } else if (other.storageId().equals(profile.storageId())) {
-            // A conditional delete: if the key has changed, the next read decides again.
-            commit(current, Txn.builder().delete(entry.key(), entry.version()).build(), result -> read(current, with));
+            resolveSameStorage(current, with, entry, other);
         } else {
             reject("broker id is in use by another data directory: brokerId=" + profile.brokerId() + ", host="
                     + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId()
@@ -386,12 +414,73 @@ public final class BrokerSession {
         }
     }
 
-    private void begin(int current, Session with, String clusterId, long incarnation, Optional<Entry> counter) {
+    /** Handles a registration that was made from this directory, or from its original or a copy of it. */
+    private void resolveSameStorage(int current, Session with, Entry entry, BrokerRegistration other) {
+        // A conditional delete: if the key has changed, the next read decides again.
+        Runnable replace = () -> commit(
+                current, Txn.builder().delete(entry.key(), entry.version()).build(), result -> read(current, with));
+        if (other.incarnation() > directory.incarnation()) {
+            probe(current, other, null);
+        } else if (other.incarnation() < firstIncarnation && directory.mayBeCopy()) {
+            probe(current, other, replace);
+        } else if (other.incarnation() < firstIncarnation
+                || (other.host().equals(profile.host()) && other.port() == profile.port())) {
+            replace.run();
+        } else {
+            // Two copies began the same incarnation and the other won, so this one lacks what that incarnation writes.
+            calls.then(
+                    directory.recordLoss(), done -> probe(current, other, null), failure -> failed(current, failure));
+        }
+    }
+
+    /** Rejects this broker if the other is serving. Otherwise runs {@code replace}, or without it waits and retries. */
+    private void probe(int current, BrokerRegistration other, @Nullable Runnable replace) {
+        if (current != attempt) {
+            return;
+        }
+        CompletableFuture<Boolean> started = events.probe(other);
+        probe = started;
+        probeDeadlineNs = nowNs + PROBE_TIMEOUT_NS;
         calls.then(
-                directory.beginIncarnation(clusterId, incarnation),
+                started,
+                isServing -> {
+                    if (current != attempt) {
+                        return;
+                    }
+                    probe = null;
+                    if (isServing && !hasRegistered) {
+                        reject(copyProblem(other)
+                                + "; stop that broker first, or give this one its own id and an empty directory");
+                    } else if (isServing || replace == null) {
+                        // Its address may be unreachable only from here.
+                        failed(
+                                current,
+                                new BrokerIdInUseException(copyProblem(other) + "; waiting for its session to end"));
+                    } else {
+                        replace.run();
+                    }
+                },
+                failure -> failed(current, failure));
+    }
+
+    private String copyProblem(BrokerRegistration other) {
+        return "broker id is in use by another copy of this data directory: brokerId=" + profile.brokerId() + ", host="
+                + other.host() + ", port=" + other.port() + ", incarnation=" + other.incarnation()
+                + ", dataDirectory=" + profile.dataDirectory();
+    }
+
+    private void begin(int current, Session with, String clusterId, long incarnation, Found found) {
+        firstIncarnation = Math.min(firstIncarnation, incarnation);
+        long checkpoint = found.checkpoint()
+                .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
+                .orElse(0L);
+        // A checkpoint is saved after the store has it, so a crash can miss one.
+        boolean missedCheckpoints = checkpoint > found.knownCheckpoint().sequence() + 1;
+        calls.then(
+                directory.beginIncarnation(clusterId, incarnation, missedCheckpoints),
                 kept -> {
                     if (current == attempt) {
-                        register(current, with, clusterId, profile.at(incarnation, kept), counter);
+                        register(current, with, clusterId, profile.at(incarnation, kept), found.incarnation());
                     }
                 },
                 failure -> {

@@ -46,7 +46,8 @@ public final class Records {
                 "storage-" + id,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null);
+                null,
+                0);
     }
 
     /** Stores a topic and the record of its one partition. */

@@ -162,7 +162,8 @@ class ControllerDriverTest {
                                 "storage-1",
                                 BrokerRegistration.Status.RUNNING,
                                 Schema.VERSION,
-                                null)),
+                                null,
+                                0)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 

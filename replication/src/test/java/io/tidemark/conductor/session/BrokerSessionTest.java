@@ -19,12 +19,14 @@ import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +69,8 @@ class BrokerSessionTest {
         cluster.faults().partition(before.client);
 
         Subject after = new Subject(1, "storage-1");
+        after.directory.incarnation = 1;
+        after.isOtherServing = null;
         cluster.await("registered again", () -> after.registered.size() == 1);
 
         assertTrue(cluster.nowNs() < 1_000_000_000L + VirtualCluster.TTL.toNanos(), "it waited for the old session");
@@ -75,6 +79,66 @@ class BrokerSessionTest {
         // The old session's end must not take the new registration away.
         cluster.advance(VirtualCluster.TTL.multipliedBy(2));
         assertEquals(2, stored(1).incarnation());
+    }
+
+    @Test
+    void shouldRejectACurrentCopyOnceThePausedOriginalReplies() {
+        Subject copy = copyOfRegistered(1);
+        copy.isOtherServing = null;
+        cluster.advance(VirtualCluster.TTL.multipliedBy(2));
+        assertEquals(List.of(), copy.registered);
+
+        copy.isOtherServing = true;
+        cluster.await("rejected", () -> copy.rejected != null);
+
+        assertTrue(String.valueOf(copy.rejected).startsWith("broker id is in use by another copy"), copy.rejected);
+        assertEquals(1, stored(1).incarnation());
+    }
+
+    @Test
+    void shouldReplaceTheRegistrationOfAMovedDirectoryWhenItsAddressDoesNotServe() {
+        Subject moved = copyOfRegistered(1);
+
+        cluster.await("registered", () -> moved.registered.size() == 1);
+
+        assertEquals(2, stored(1).incarnation());
+    }
+
+    @Test
+    void shouldNeverReplaceTheRegistrationOfALaterIncarnation() {
+        Subject copy = copyOfRegistered(0);
+
+        cluster.advance(VirtualCluster.TTL.multipliedBy(2));
+
+        assertEquals(List.of(), copy.registered);
+        assertEquals(1, stored(1).incarnation());
+        assertTrue(copy.failures.get(0) instanceof BrokerIdInUseException, copy.failures::toString);
+    }
+
+    @Test
+    void shouldRecordALossWhenAnotherCopyRegistersTheSameIncarnationFirst() {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        Subject subject = new Subject(1, "storage-1");
+        subject.isOtherServing = true;
+        BrokerRegistration winner = new BrokerRegistration(
+                1, 1, 1, 1, "10.0.0.9", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING, 1, null, 0);
+        subject.beforeBegin = () ->
+                cluster.put(MetadataKeys.brokerId(1), new String(MetadataJson.encode(winner), StandardCharsets.UTF_8));
+
+        cluster.await("rejected", () -> subject.rejected != null);
+
+        assertEquals(winner, stored(1));
+        assertEquals(-1, subject.directory.intactSince);
+    }
+
+    /** Registers broker 1 under incarnation 1, and starts another on a copy of its directory. */
+    private Subject copyOfRegistered(long incarnationInCopy) {
+        Subject original = new Subject(1, "storage-1");
+        cluster.await("registered", () -> original.registered.size() == 1);
+        Subject copy = new Subject(1, "storage-1");
+        copy.directory.incarnation = incarnationInCopy;
+        copy.directory.mayBeCopy = true;
+        return copy;
     }
 
     // CO-01: two brokers with one id must not keep replacing each other.
@@ -347,6 +411,8 @@ class BrokerSessionTest {
         private final BrokerSession session;
         private @Nullable String rejected;
         private @Nullable Runnable beforeBegin;
+        /** The result of a probe; null if there is no reply. */
+        private @Nullable Boolean isOtherServing = false;
 
         private final List<String> lapsed = new ArrayList<>();
         /** The number of ended incarnations at each registration. */
@@ -424,11 +490,16 @@ class BrokerSessionTest {
                 }
 
                 @Override
-                public CompletionStage<Kept> beginIncarnation(String id, long incarnation) {
+                public boolean mayBeCopy() {
+                    return directory.mayBeCopy();
+                }
+
+                @Override
+                public CompletionStage<Kept> beginIncarnation(String id, long incarnation, boolean missedCheckpoints) {
                     Runnable action = beforeBegin;
                     beforeBegin = null;
                     Optional.ofNullable(action).ifPresent(Runnable::run);
-                    return directory.beginIncarnation(id, incarnation);
+                    return directory.beginIncarnation(id, incarnation, missedCheckpoints);
                 }
 
                 @Override
@@ -462,6 +533,13 @@ class BrokerSessionTest {
         @Override
         public void lost(String reason) {
             lost.add(reason);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> probe(BrokerRegistration other) {
+            return isOtherServing == null
+                    ? new CompletableFuture<>()
+                    : CompletableFuture.completedFuture(isOtherServing);
         }
 
         @Override

@@ -251,6 +251,11 @@ class ControlledShutdownStepsTest {
         }
 
         @Override
+        public CompletableFuture<Boolean> probe(BrokerRegistration other) {
+            return CompletableFuture.completedFuture(false);
+        }
+
+        @Override
         public void rejected(String reason) {
             throw new AssertionError(reason);
         }

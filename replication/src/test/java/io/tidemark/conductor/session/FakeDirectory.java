@@ -14,6 +14,7 @@ final class FakeDirectory implements BrokerDirectory {
     MetadataCheckpoint checkpoint = MetadataCheckpoint.NONE;
     long incarnation = -1;
     long intactSince = -1;
+    boolean mayBeCopy;
 
     @Nullable
     StorageException failure;
@@ -24,7 +25,12 @@ final class FakeDirectory implements BrokerDirectory {
     }
 
     @Override
-    public CompletionStage<Kept> beginIncarnation(String clusterId, long newIncarnation) {
+    public boolean mayBeCopy() {
+        return mayBeCopy;
+    }
+
+    @Override
+    public CompletionStage<Kept> beginIncarnation(String clusterId, long newIncarnation, boolean missedCheckpoints) {
         if (failure != null) {
             return CompletableFuture.failedStage(failure);
         }
@@ -37,7 +43,7 @@ final class FakeDirectory implements BrokerDirectory {
         if (intactSince < 0) {
             intactSince = newIncarnation;
         }
-        return CompletableFuture.completedStage(new Kept(intactSince, intactSince));
+        return CompletableFuture.completedStage(new Kept(intactSince, intactSince, 0));
     }
 
     @Override

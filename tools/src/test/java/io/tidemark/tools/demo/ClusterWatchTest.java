@@ -117,7 +117,8 @@ class ClusterWatchTest {
                 "storage-" + broker,
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
-                null));
+                null,
+                0));
     }
 
     private void put(Key key, byte[] value) {

@@ -1,0 +1,113 @@
+package io.tidemark.controller;
+
+import static io.tidemark.controller.Fixtures.brokers;
+import static io.tidemark.controller.Fixtures.state;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.Replica;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Every broker has restarted: its incarnation is one above that of its entry. */
+final class LogComparisonTest {
+    private static final Replica A = new Replica(1, 10);
+    private static final Replica B = new Replica(2, 20);
+    private static final Replica C = new Replica(3, 30);
+    private static final PartitionState ALL = state(A, List.of(A, B, C), List.of(), Durability.FSYNCED);
+    private static final PartitionState WITHOUT_C = state(A, List.of(A), List.of(B), Durability.FSYNCED);
+
+    private final Map<Replica, LogEnd> ends = new HashMap<>();
+
+    @Test
+    void shouldElectTheLongestFsyncedMemberOnceAllHaveReported() {
+        BrokerRegistration[] all = {rebooted(A, 5), rebooted(B, 9), rebooted(C, 9)};
+        assertTrue(LeaderSelector.afterBrokerChange(ALL, brokers(all)).isEmpty());
+        assertTrue(compare(ALL, all[0], all[1]).withoutLoss().isEmpty());
+
+        PartitionState next = compare(ALL, all).withoutLoss().orElseThrow();
+
+        assertEquals(List.of(new Replica(2, 21)), next.isr());
+        assertEquals(List.of(A, C), next.elr());
+        assertEquals(RecordLoss.NONE, next.loss());
+        PartitionState replicated = state(A, List.of(A, B, C), List.of());
+        assertTrue(compare(replicated, all).withoutLoss().isEmpty());
+        ends.remove(new Replica(3, 31));
+        assertTrue(compare(ALL, all).withoutLoss().isEmpty());
+    }
+
+    @Test
+    void shouldNotElectAReplicaThatMayHaveLostFsyncedRecords() {
+        BrokerRegistration failed = restarted(A, 11, 0, 9);
+        assertTrue(compare(WITHOUT_C, failed).withoutLoss().isEmpty());
+        assertTrue(compare(WITHOUT_C, failed, restarted(B, 20, 21, 9))
+                .withoutLoss()
+                .isEmpty());
+        assertEquals(
+                new Replica(2, 21),
+                compare(WITHOUT_C, failed, rebooted(B, 5))
+                        .withoutLoss()
+                        .orElseThrow()
+                        .leader());
+    }
+
+    // A replica outside the ISR can have an uncommitted batch of a later epoch in place of committed ones.
+    @Test
+    void shouldPreferAnFsyncedMemberInAnUncleanElection() {
+        PartitionState next = LeaderSelector.unclean(WITHOUT_C, brokers(rebooted(B, 5), rebooted(C, 9)), ends)
+                .orElseThrow();
+
+        assertEquals(new Replica(2, 21), next.leader());
+        assertFalse(next.loss().isNone());
+    }
+
+    @Test
+    void shouldWaitForEveryReplicaOnlyIfAMemberIsACopy() {
+        assertTrue(compare(WITHOUT_C, rebooted(A, 5), rebooted(B, 5)).isComplete());
+        BrokerRegistration copy = restarted(A, 10, 11, 5);
+        assertFalse(compare(WITHOUT_C, copy, rebooted(B, 5)).isComplete());
+        assertTrue(compare(WITHOUT_C, copy, rebooted(B, 5), rebooted(C, 9)).isComplete());
+    }
+
+    @Test
+    void shouldLeaveItToAnOperatorIfABetterDirectoryMayExist() {
+        BrokerRegistration snapshot = restarted(B, 20, 21, 5);
+        BrokerRegistration third = rebooted(C, 7);
+        assertTrue(compare(WITHOUT_C, restarted(A, 11, 11, 7), snapshot, third).areOnlyTailsLost());
+        assertFalse(compare(WITHOUT_C, restarted(A, 11, 11, 8), snapshot, third).areOnlyTailsLost());
+        assertFalse(compare(WITHOUT_C, restarted(A, 11, 0, 0), snapshot, third).areOnlyTailsLost());
+    }
+
+    private BrokerRegistration rebooted(Replica entry, long end) {
+        return restarted(entry, entry.incarnation(), 0, end);
+    }
+
+    private BrokerRegistration restarted(Replica entry, long storedSince, long copiedAt, long end) {
+        long next = entry.incarnation() + 1;
+        ends.put(new Replica(entry.broker(), next), new LogEnd(4, end));
+        return new BrokerRegistration(
+                entry.broker(),
+                next,
+                next,
+                storedSince,
+                "host",
+                7000,
+                1,
+                "",
+                "storage",
+                BrokerRegistration.Status.RUNNING,
+                1,
+                null,
+                copiedAt);
+    }
+
+    private LogComparison compare(PartitionState state, BrokerRegistration... registered) {
+        return new LogComparison(state, brokers(registered), ends);
+    }
+}
