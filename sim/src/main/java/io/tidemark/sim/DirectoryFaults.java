@@ -32,6 +32,14 @@ final class DirectoryFaults implements FaultFamily {
                 nemesis.later(fault.durationNs(), () -> startOn(backup, broker));
                 yield true;
             }
+            case OLD_SNAPSHOT -> {
+                if (cluster.oracle().hasRot(broker)) {
+                    yield false;
+                }
+                Path snapshot = broker.backUp();
+                nemesis.later(fault.durationNs() + AGE_NS, () -> restoreSnapshot(fault, broker, snapshot));
+                yield true;
+            }
             case FOREIGN_DIRECTORY -> {
                 processes.kill(broker);
                 broker.rejectAs(fault.other());
@@ -71,7 +79,7 @@ final class DirectoryFaults implements FaultFamily {
         return true;
     }
 
-    /** Restores a copy from an earlier incarnation. A copy from the current one would look like a crash. */
+    /** Restores a copy once the broker has begun a later incarnation. */
     private void bringBack(Fault fault, SimBroker broker, Path copy, long incarnation) {
         SeenBroker process = cluster.oracle().lastIncarnation(broker.id);
         if (process != null && process.incarnation() > incarnation) {
@@ -83,6 +91,28 @@ final class DirectoryFaults implements FaultFamily {
             processes.restartLater(broker, 0);
         }
         nemesis.later(AGE_NS, () -> bringBack(fault, broker, copy, incarnation));
+    }
+
+    /** Restores the files or the whole disk. Usually the other brokers are killed too, and return later. */
+    private void restoreSnapshot(Fault fault, SimBroker broker, Path snapshot) {
+        if (!broker.isRunning() || !nemesis.leavesIntactMember(broker)) {
+            return;
+        }
+        for (SimBroker other : cluster.brokers()) {
+            if (other != broker && other.isRunning() && fault.number() % 3 != 0) {
+                processes.kill(other);
+                processes.restartLater(other, fault.durationNs() + other.id * AGE_NS);
+            }
+        }
+        processes.kill(broker);
+        cluster.oracle().onDirectoryReplaced(broker);
+        if (fault.number() % 2 == 0) {
+            broker.restore(snapshot);
+        } else {
+            broker.revertDisk(snapshot);
+        }
+        nemesis.reached("directory replaced by an older snapshot");
+        processes.restartLater(broker, 0);
     }
 
     /** Restarts the broker on the copy, or on an empty disk if the copy is null. */

@@ -147,7 +147,12 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         /** F45: sessions outlive their timeout, as after a leader change in the service. */
         KEEP_SESSIONS(Family.COORDINATION),
         /** F49: the process restarts and finds an earlier revision of the store. Drawn only by plans that name it. */
-        ROLL_BACK_STORE(Family.DIRECTORY);
+        ROLL_BACK_STORE(Family.DIRECTORY),
+
+        // Used in one run in ten.
+
+        /** F05: the directory is replaced by a snapshot of the running broker, often while all others are down. */
+        OLD_SNAPSHOT(Family.DIRECTORY);
 
         private final Family family;
 
@@ -177,7 +182,7 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         }
 
         boolean isNewest() {
-            return compareTo(FOREIGN_DIRECTORY) >= 0 && this != ROLL_BACK_STORE;
+            return compareTo(FOREIGN_DIRECTORY) >= 0 && compareTo(ROLL_BACK_STORE) < 0;
         }
     }
 

@@ -25,6 +25,7 @@ final class FaultPlan {
             faults.addAll(rare(seed, knobs, withinNs));
             faults.addAll(late(seed, knobs, withinNs));
             faults.addAll(newest(seed, knobs, withinNs));
+            faults.addAll(snapshots(seed, knobs, withinNs));
         }
         for (int i = 0; i < count; i++) {
             Fault.Kind kind = kinds.get(i < kinds.size() ? i : random.nextInt(kinds.size()));
@@ -67,6 +68,13 @@ final class FaultPlan {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed23fcL);
         int count = random.nextInt(5) == 0 ? 1 + random.nextInt(3) : 0;
         return some(random, count, Fault.Kind::isNewest, knobs, withinNs);
+    }
+
+    /** Applies to a tenth of the seeds, also excluding the regression seeds. */
+    private static List<Fault> snapshots(long seed, Knobs knobs, long withinNs) {
+        SplittableRandom random = new SplittableRandom(seed ^ 0x5eed363eL);
+        int count = random.nextInt(10) == 0 ? 1 + random.nextInt(3) : 0;
+        return some(random, count, Fault.Kind.OLD_SNAPSHOT::equals, knobs, withinNs);
     }
 
     private static List<Fault> some(

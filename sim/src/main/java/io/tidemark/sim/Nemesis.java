@@ -82,6 +82,7 @@ final class Nemesis {
                 boolean hasAll = !mirror.threatened
                         && !mirror.mayLackUnflushed
                         && mirror.rotten == null
+                        && !cluster.oracle().isReplaced(member)
                         && (record.fsynced() || !mirror.lost);
                 kept |= member.broker() != broker.id && electable && hasAll;
             }

@@ -32,6 +32,9 @@ final class Oracle implements SimBroker.Listener {
     private final Map<Integer, SeenBroker> known = new TreeMap<>();
 
     private final Map<Integer, SeenBroker> registered = new TreeMap<>();
+    /** The last incarnation of each broker before its directory was replaced. */
+    private final Map<Integer, Long> replacedAfter = new TreeMap<>();
+
     private final Set<Integer> struck = new TreeSet<>();
     private final Sometimes sometimes = new Sometimes();
     private final AdminModel admin = new AdminModel(sometimes);
@@ -346,7 +349,9 @@ final class Oracle implements SimBroker.Listener {
             SeenBroker process = known.get(member.broker());
             boolean electable = process == null || member.incarnation() >= process.keptSince(record);
             Mirror mirror = mirror(member.broker(), model.partition);
-            if (electable && !mirror.lost && !mirror.mayLackUnflushed) {
+            // A reverted disk looks like a power failure. Such a member must lose the comparison of logs (I-01).
+            boolean isCompared = process != null && member.incarnation() < process.intactSince() && isReplaced(member);
+            if (electable && !isCompared && !mirror.lost && !mirror.mayLackUnflushed) {
                 model.compare(mirror, model.committedEnd(), "I-02");
             }
         }
@@ -420,7 +425,14 @@ final class Oracle implements SimBroker.Listener {
         });
     }
 
+    /** Returns whether the broker's directory was replaced since this entry was made. */
+    boolean isReplaced(SeenRecord.Member member) {
+        return member.incarnation() <= replacedAfter.getOrDefault(member.broker(), -1L);
+    }
+
     void onDirectoryReplaced(SimBroker broker) {
+        SeenBroker last = known.get(broker.id);
+        replacedAfter.put(broker.id, last == null ? -1 : last.incarnation());
         mirrors(broker.id).forEach(mirror -> {
             mirror.lost = true;
             mirror.mayLackUnflushed = true;

@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Checks every stored partition state and every transition between states (I-14, I-15, C-01, C-04). */
 final class RecordRules {
@@ -74,7 +75,17 @@ final class RecordRules {
             Sometimes sometimes) {
         boolean isAlone =
                 next.isr().equals(List.of(next.leader())) && next.elr().isEmpty();
-        if (before.hasElectable(registered) || !isAlone || next.lossFrom() >= 0) {
+        // An election that does not wait for the other members declares a loss even if its leader kept its flushed
+        // data.
+        Map<Integer, SeenBroker> preferable = new TreeMap<>(registered);
+        SeenBroker leader = registered.get(next.leader().broker());
+        if (leader != null && before.hasElectable(Map.of(next.leader().broker(), leader))) {
+            preferable
+                    .entrySet()
+                    .removeIf(each ->
+                            before.entryOf(each.getKey()) < each.getValue().intactSince());
+        }
+        if (before.hasElectable(preferable) || !isAlone || next.lossFrom() >= 0) {
             throw new SimViolation("I-17", "unnecessary or unrecorded unclean election: " + where);
         }
         sometimes.reached("unclean election");

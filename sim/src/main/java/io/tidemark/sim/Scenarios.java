@@ -28,6 +28,7 @@ final class Scenarios {
             OutageScenarios.class,
             PowerScenarios.class,
             RestoreScenarios.class,
+            SnapshotScenarios.class,
             StallScenarios.class);
 
     private static final Map<String, Method> BY_NAME = GROUPS.stream()

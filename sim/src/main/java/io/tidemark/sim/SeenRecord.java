@@ -75,6 +75,11 @@ record SeenRecord(
         });
     }
 
+    /** Returns the incarnation of the broker's ISR or ELR entry, or -1. */
+    long entryOf(int broker) {
+        return Math.max(incarnationIn(isr, broker), incarnationIn(elr, broker));
+    }
+
     /** Returns whether the leader was elected uncleanly. */
     boolean isLossy() {
         return lossEpoch == leaderEpoch;

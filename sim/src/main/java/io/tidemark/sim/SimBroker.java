@@ -78,6 +78,8 @@ final class SimBroker {
     /** The number of disk replacements. Each disk has its own storage id. */
     private int emptyDisks;
 
+    private int restores;
+
     private final Map<Path, Integer> copies = new HashMap<>();
     private @Nullable BrokerProcess process;
 
@@ -128,7 +130,8 @@ final class SimBroker {
                     disk,
                     new SplittableRandom(world.random().nextLong()),
                     world.knobs().ignoresCase(),
-                    cluster.oracle().sometimes());
+                    cluster.oracle().sometimes(),
+                    restores);
             BrokerAgents.Seams seams = new BrokerAgents.Seams(
                     nanoClock,
                     epochClock,
@@ -473,12 +476,22 @@ final class SimBroker {
         return copy;
     }
 
-    /** Restores a copy of the data directory, without a reboot. The process must be dead. */
+    /** Restores the files of a copy, without a reboot. The process must be dead. */
     void restore(Path copy) {
+        restores++;
+        restore(copy, disk.bootId());
+    }
+
+    /** Reverts the whole disk to a copy and reboots, which leaves no trace in the files. The process must be dead. */
+    void revertDisk(Path copy) {
+        restore(copy, "boot-" + ++powerCycles);
+    }
+
+    private void restore(Path copy, String bootId) {
         if (process != null) {
             throw new IllegalStateException("a directory is replaced while its process runs: broker=" + id);
         }
-        disk = newDisk(disk.bootId());
+        disk = newDisk(bootId);
         try {
             SimDisk.settle(disk, copy);
         } catch (IOException failed) {

@@ -23,12 +23,15 @@ final class SimDisk implements FileSystem {
     private final SplittableRandom random;
     private final boolean ignoresCase;
     private final Sometimes sometimes;
+    /** How often the files were replaced by a copy. */
+    private final int restores;
 
-    SimDisk(FaultyFileSystem disk, SplittableRandom random, boolean ignoresCase, Sometimes sometimes) {
+    SimDisk(FaultyFileSystem disk, SplittableRandom random, boolean ignoresCase, Sometimes sometimes, int restores) {
         this.disk = disk;
         this.random = random;
         this.ignoresCase = ignoresCase;
         this.sometimes = sometimes;
+        this.restores = restores;
     }
 
     /** Resolves a path to its existing spelling on a case-insensitive disk. */
@@ -135,6 +138,11 @@ final class SimDisk implements FileSystem {
     @Override
     public long lastModifiedMs(Path path) {
         return MODIFIED_MS;
+    }
+
+    @Override
+    public long statusChangedMs(Path path) {
+        return 1L + restores;
     }
 
     @Override

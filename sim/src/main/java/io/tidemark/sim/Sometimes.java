@@ -44,6 +44,7 @@ final class Sometimes {
         "embedded client met a full ring",
         "directory of another broker rejected",
         "directory replaced by an older copy",
+        "directory replaced by an older snapshot",
         "ISR below its minimum",
         "ISR grew",
         "ISR shrank",
