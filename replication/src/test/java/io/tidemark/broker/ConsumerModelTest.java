@@ -90,6 +90,7 @@ class ConsumerModelTest {
         /** For each partition, the ids by offset of the records that the application may seek to or commit. */
         private final Map<Integer, TreeMap<Long, Long>> remembered = new HashMap<>();
 
+        private final long seed;
         private final Random random;
         private final String topic;
         private final OffsetReset policy;
@@ -102,6 +103,7 @@ class ConsumerModelTest {
         private long firstIdOfTopic;
 
         Run(long seed) {
+            this.seed = seed;
             random = new Random(new SplittableRandom(seed).nextLong());
             topic = "t" + seed;
             policy = POLICIES.get(Math.floorMod(seed, POLICIES.size()));
@@ -128,8 +130,16 @@ class ConsumerModelTest {
             }
             open();
             consumer.position(name(0));
+            run("add partition", name(1), this::addPartition);
+            catchUp();
+            int electionAt = random.nextInt(STEPS);
             for (int i = 0; i < STEPS; i++) {
-                step(random.nextInt(100), name(random.nextInt(model.partitions())), random.nextInt(1 << 20));
+                if (i == electionAt) {
+                    // Once in each run, because it is slow.
+                    TopicPartition name = name(random.nextInt(model.partitions()));
+                    run("unclean election", name, () -> electUnclean(name));
+                }
+                step(random.nextInt(98), name(random.nextInt(model.partitions())), random.nextInt(1 << 20));
             }
             catchUp();
             consumer.close();
@@ -154,10 +164,8 @@ class ConsumerModelTest {
                 run("add partition", name, this::addPartition);
             } else if (kind < 95) {
                 run("delete records", name, () -> deleteRecords(name, choice));
-            } else if (kind < 98) {
+            } else {
                 run("recreate", name, () -> recreate(name, choice));
-            } else if (!elected) {
-                run("unclean election", name, () -> electUnclean(name, choice));
             }
         }
 
@@ -395,6 +403,9 @@ class ConsumerModelTest {
         }
 
         private void recreate(TopicPartition name, int choice) {
+            if (choice % 2 == 0) {
+                catchUp();
+            }
             client.admin().deleteTopic(topic);
             create();
             recreated = true;
@@ -405,10 +416,13 @@ class ConsumerModelTest {
                 produce(partition, Math.min(40, end + 1));
             }
             retry(name, choice);
+            if (choice % 2 == 0) {
+                catchUp();
+            }
         }
 
         /** Broker 3 takes over without the records that the consumer has just read from broker 2. */
-        private void electUnclean(TopicPartition name, int choice) {
+        private void electUnclean(TopicPartition name) {
             awaitIsr(2);
             cluster.close(3);
             awaitIsr(1);
@@ -429,7 +443,7 @@ class ConsumerModelTest {
             produce(name.partition(), 9);
             startBroker(2);
             awaitIsr(2);
-            retry(name, choice);
+            retry(name, Math.floorMod(seed, 2));
         }
 
         /** Acts on an offset from before an event, as an application does that has not polled since. */
