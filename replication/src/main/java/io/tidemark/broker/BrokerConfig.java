@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -218,6 +219,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.HTTP_LISTEN.get(values.byName);
     }
 
+    /** Returns the heap and direct memory that the broker's budgets share. */
+    public long memoryBytes() {
+        return BrokerSetting.MEMORY_BYTES.get(values.byName);
+    }
+
     /** Returns the limit on client connections, excluding brokers and embedded clients. */
     public int connectionsMax() {
         return BrokerSetting.CONNECTIONS_MAX.get(values.byName);
@@ -418,12 +424,15 @@ public record BrokerConfig(BrokerConfig.Values values) {
     public static final class Builder {
         private final Map<String, Object> values = new HashMap<>();
 
+        private final Set<String> given = new HashSet<>();
+
         private Builder() {
             BrokerSetting.all().forEach(setting -> values.put(setting.name(), setting.defaultValue()));
         }
 
         <T> Builder set(BrokerSetting<T> setting, T value) {
             values.put(setting.name(), value);
+            given.add(setting.name());
             return this;
         }
 
@@ -553,6 +562,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder connectionsMax(int value) {
             return set(BrokerSetting.CONNECTIONS_MAX, value);
+        }
+
+        /**
+         * Sets the heap and direct memory that the broker's budgets share. The other memory settings take their
+         * defaults from it. At least 16 MiB; default half of the maximum heap. Key: {@code memory.bytes}.
+         */
+        public Builder memoryBytes(long value) {
+            return set(BrokerSetting.MEMORY_BYTES, value);
         }
 
         /**
@@ -817,6 +834,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         public BrokerConfig build() {
             Map<String, Object> resolved = new HashMap<>(values);
             resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", BrokerSetting.HOST.get(values));
+            MemoryDefaults.resolve(resolved, given);
             return new BrokerConfig(new Values(resolved));
         }
     }

@@ -8,7 +8,6 @@ import static java.time.Duration.ofSeconds;
 
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.security.SecurityConfig;
@@ -68,8 +67,14 @@ record BrokerSetting<T>(
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
     static final BrokerSetting<String> HTTP_LISTEN =
             of("httpListen", "http.listen", "", text -> text, (value, problems) -> problems.checkHttpListen(value));
-    static final BrokerSetting<Integer> CONNECTIONS_MAX =
-            integer("connectionsMax", "max.connections", SystemSeams.connectionsByProcess(), 1, Integer.MAX_VALUE);
+    static final BrokerSetting<Long> MEMORY_BYTES =
+            longInteger("memoryBytes", "memory.bytes", MemoryDefaults.memoryBytes(), MemoryDefaults.MEMORY_BYTES_MIN);
+    static final BrokerSetting<Integer> CONNECTIONS_MAX = integer(
+            "connectionsMax",
+            "max.connections",
+            MemoryDefaults.connectionsMax(MEMORY_BYTES.defaultValue()),
+            1,
+            Integer.MAX_VALUE);
     static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX =
             integer("connectionsPerIpMax", "max.connections.per.ip", Integer.MAX_VALUE, 1, Integer.MAX_VALUE);
     static final BrokerSetting<Duration> CONNECTION_IDLE_MAX =
@@ -78,8 +83,11 @@ record BrokerSetting<T>(
             duration("handshakeTimeout", "socket.connection.setup.timeout.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
     static final BrokerSetting<Duration> TRANSFER_TIMEOUT =
             duration("transferTimeout", "socket.transfer.timeout.ms", ofSeconds(30), ofSeconds(1), ofHours(1));
-    static final BrokerSetting<Long> REQUEST_MEMORY_BYTES =
-            longInteger("requestMemoryBytes", "queued.max.request.bytes", SystemSeams.requestMemoryByHeap(), MIB);
+    static final BrokerSetting<Long> REQUEST_MEMORY_BYTES = longInteger(
+            "requestMemoryBytes",
+            "queued.max.request.bytes",
+            MemoryDefaults.requestBytes(MEMORY_BYTES.defaultValue()),
+            MIB);
     static final BrokerSetting<Duration> SESSION_TTL =
             duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
     static final BrokerSetting<Duration> REPLICA_LAG_MAX =
@@ -100,8 +108,8 @@ record BrokerSetting<T>(
             of("deleteTopicEnable", "delete.topic.enable", true, BrokerSetting::parseBoolean);
     static final BrokerSetting<Duration> OFFSETS_RETENTION =
             timeLimit("offsetsRetention", "offsets.retention.ms", LogConfig.FOREVER, ofMinutes(1));
-    static final BrokerSetting<Long> GROUP_MEMORY_BYTES =
-            longInteger("groupMemoryBytes", "group.memory.bytes", GroupSettings.DEFAULT.memoryBytes(), MIB);
+    static final BrokerSetting<Long> GROUP_MEMORY_BYTES = longInteger(
+            "groupMemoryBytes", "group.memory.bytes", MemoryDefaults.groupBytes(MEMORY_BYTES.defaultValue()), MIB);
     static final BrokerSetting<Integer> SEGMENT_BYTES =
             integer("segmentBytes", "segment.bytes", GIB, 4 * KIB, LogConfig.SEGMENT_BYTES_MAX);
     static final BrokerSetting<Integer> INDEX_INTERVAL_BYTES =
@@ -118,7 +126,7 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> CLEANER_MEMORY_BYTES = integer(
             "cleanerMemoryBytes",
             "cleaner.memory.bytes",
-            (int) LogStoreConfig.builder().build().cleanerMemoryBytes(),
+            MemoryDefaults.cleanerBytes(MEMORY_BYTES.defaultValue()),
             KIB,
             GIB);
     static final BrokerSetting<Duration> SCRUB_INTERVAL =

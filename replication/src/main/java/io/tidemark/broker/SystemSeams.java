@@ -3,7 +3,6 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
-import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.pipeline.LaneLimits;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.security.internal.LoginSource;
@@ -28,8 +27,6 @@ import org.agrona.concurrent.SystemNanoClock;
 final class SystemSeams {
     private static final int LANES_MAX = 8;
     private static final int PROCESSORS_PER_LANE = 4;
-    private static final long HEAP_BYTES_PER_CONNECTION = 64 * 1024;
-    private static final long REQUEST_MEMORY_BYTES_MAX = 512 * 1024 * 1024;
 
     private SystemSeams() {}
 
@@ -75,16 +72,6 @@ final class SystemSeams {
                 login == null ? null : login::current,
                 nanoClock(),
                 new ConnectionWarnings(config.brokerId(), nanoClock()));
-    }
-
-    /** Returns the default limit on client connections, which leaves descriptors and heap for logs and the host. */
-    static int connectionsByProcess() {
-        long byHeap = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
-        return (int) Math.min(Integer.MAX_VALUE, Math.min(byHeap, SystemFileSystem.openFilesMax() / 4));
-    }
-
-    static long requestMemoryByHeap() {
-        return Math.min(REQUEST_MEMORY_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8);
     }
 
     static InboundLimits inboundLimits(BrokerConfig config) {

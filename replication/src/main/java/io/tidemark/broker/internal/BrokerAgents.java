@@ -158,6 +158,7 @@ public final class BrokerAgents {
                                     .bytesMax(config.dataBytesMax())
                                     .reserveBytes(config.reserveBytes())
                                     .scrubInterval(config.scrubInterval())
+                                    .indexMemoryBytes(MemoryShare.INDEXES.of(config.memoryBytes()))
                                     .cleanerMemoryBytes(config.cleanerMemoryBytes())
                                     .build());
         } catch (StorageException failed) {
