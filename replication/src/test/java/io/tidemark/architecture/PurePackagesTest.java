@@ -23,6 +23,7 @@ class PurePackagesTest {
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage(
                             "java.lang..",
+                            "java.math..",
                             "java.util..",
                             "org.agrona.collections..",
                             "org.jspecify.annotations..",
