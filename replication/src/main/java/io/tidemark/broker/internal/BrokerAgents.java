@@ -48,6 +48,7 @@ public final class BrokerAgents {
     private final List<LaneCounters> laneCounters = new ArrayList<>();
     private final int portOverride;
     private final LogStore store;
+    private final MemoryBudgets memory = new MemoryBudgets();
 
     private final CountedCoordination coordination;
     private final MaintenanceAgent maintenance;
@@ -203,6 +204,10 @@ public final class BrokerAgents {
 
     public LogStore store() {
         return store;
+    }
+
+    public MemoryBudgets memory() {
+        return memory;
     }
 
     /** Returns the maintenance agent, which may block on disk I/O. */

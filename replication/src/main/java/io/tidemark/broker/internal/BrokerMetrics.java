@@ -57,6 +57,7 @@ public final class BrokerMetrics {
         snapshot.add(MetricName.CONTROLLER_EPOCH, image.controllerEpoch());
         snapshot.add(MetricName.DISK_LOW, agents.store().isLowOnSpace() ? 1 : 0);
         disk.addTo(snapshot);
+        agents.memory().addTo(snapshot);
 
         Map<PartitionId, PartitionState> led = new HashMap<>();
         // The metadata of a broker that is not registered may be outdated.

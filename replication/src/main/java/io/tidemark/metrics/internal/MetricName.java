@@ -76,6 +76,9 @@ public enum MetricName {
     DISK_CAPACITY_BYTES(GAUGE, "The size of the data directory's file system"),
     DISK_LOW(GAUGE, "1 while appends are rejected to keep the reserve free"),
     TOPIC_SIZE_BYTES(GAUGE, "The size of the topic's replicas on this broker", "topic"),
+    MEMORY_USED_BYTES(GAUGE, "The estimated use of a part of memory.bytes", "budget"),
+    MEMORY_LIMIT_BYTES(GAUGE, "The size of the budget", "budget"),
+    MEMORY_REJECTIONS(COUNTER, "Times that the full budget rejected, delayed or evicted something", "budget"),
 
     PRODUCER_RECORDS_SENT(COUNTER, "Records acknowledged, or written with acks NONE"),
     PRODUCER_BATCHES_SENT(COUNTER, "Batches acknowledged, or written with acks NONE"),
