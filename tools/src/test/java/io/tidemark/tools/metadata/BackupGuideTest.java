@@ -122,19 +122,22 @@ class BackupGuideTest {
     }
 
     private static void interruptAndResume(String from, String to) {
-        MigrationOptions crashing = MigrationOptions.defaults().withProgress(line -> {
-            if (line.startsWith("wrote")) {
-                throw new IllegalStateException("crash");
-            }
-        });
         try (Coordination source = Coordinations.open(from, CoordinationConfig.defaults());
                 Coordination target = Coordinations.open(to, CoordinationConfig.defaults())) {
-            assertThrows(
-                    IllegalStateException.class,
-                    () -> MetadataMigration.move(
-                            MetadataStore.of(source, from), MetadataStore.of(target, to), crashing));
-            assertFalse(canRegister(source));
-            assertFalse(canRegister(target));
+            // The source is fenced only once the target has been shown to hold the keys.
+            for (String step : List.of("wrote", "verifying")) {
+                MigrationOptions crashing = MigrationOptions.defaults().withProgress(line -> {
+                    if (line.startsWith(step)) {
+                        throw new IllegalStateException("crash");
+                    }
+                });
+                assertThrows(
+                        IllegalStateException.class,
+                        () -> MetadataMigration.move(
+                                MetadataStore.of(source, from), MetadataStore.of(target, to), crashing));
+                assertEquals(step.equals("wrote"), canRegister(source));
+                assertFalse(canRegister(target));
+            }
             assertSucceeds(move(from, to));
             assertFalse(canRegister(source));
             assertTrue(canRegister(target));

@@ -88,7 +88,7 @@ class NetworkTest {
 
     @Test
     void shouldReadTheSenderFromAReleasedHello() throws IOException {
-        String hello = Files.readAllLines(Path.of("src/test/resources/released/frames.txt")).stream()
+        String hello = Files.readAllLines(Path.of("src/test/resources/released/6fe824b/frames.txt")).stream()
                 .filter(line -> line.startsWith("hello\t"))
                 .findFirst()
                 .orElseThrow();
