@@ -261,7 +261,7 @@ public final class LogTail implements AutoCloseable {
             position.raise(batch.nextOffset());
             return;
         }
-        cursor = batch.records();
+        cursor = batch.streamRecords();
         hasCursor = true;
     }
 

@@ -248,7 +248,7 @@ public final class ReadOnlyTail implements AutoCloseable {
                     batch.wrap(batches, batchAt, batches.capacity() - batchAt).sizeInBytes();
             if (!batch.isControl()
                     && !(batch.isTransactional() && transactions.isAborted(this::scan, position.generation(), batch))) {
-                cursor = batch.records();
+                cursor = batch.streamRecords();
                 hasCursor = true;
             }
         }

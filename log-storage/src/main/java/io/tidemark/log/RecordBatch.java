@@ -3,13 +3,13 @@ package io.tidemark.log;
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import io.tidemark.log.codec.Decompressor;
+import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.BatchValidator;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A reusable view of one record batch in a buffer. {@link #wrap} checks the header and size, so accessors never read
@@ -17,14 +17,11 @@ import org.jspecify.annotations.Nullable;
  * underlying bytes.
  */
 public final class RecordBatch {
-    private static final int RETAINED_BYTES_MAX = 4 << 20;
-
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordCursor cursor = new RecordCursor();
     private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
     private int index;
     private int size;
-    private @Nullable Decompressor decompressor;
 
     /** Creates an empty view; wrap a buffer before any other call. */
     public RecordBatch() {}
@@ -236,20 +233,67 @@ public final class RecordBatch {
 
     /**
      * Returns this view's single cursor, reset to before the first record. Compressed records are decompressed into the
-     * view's memory, up to {@link Compression#DECOMPRESSED_BYTES_MAX}; others are read in place.
+     * view's memory, up to {@link Compression#DECOMPRESSED_BYTES_MAX}; others are read in place. The bytes of
+     * all records stay valid until the next cursor is requested; {@link #streamRecords()} needs less memory.
      *
      * @return the cursor
      * @throws MissingCodecException if the library of the batch's codec is missing
      * @throws InvalidBatchException if the records cannot be decompressed
      */
     public RecordCursor records() {
+        return open(true);
+    }
+
+    /**
+     * Like {@link #records()}, but a record's bytes are valid only until the cursor advances. A compressed batch then
+     * needs memory for its compressed bytes, a window of 1 MiB, and the current record if that is larger. If {@link
+     * RecordCursor#next()} runs out of memory, it can be called again.
+     *
+     * @return the cursor
+     * @throws MissingCodecException if the library of the batch's codec is missing
+     * @throws InvalidBatchException if the first records cannot be decompressed; the cursor reports later ones
+     */
+    public RecordCursor streamRecords() {
+        return open(false);
+    }
+
+    private RecordCursor open(boolean loadsAll) {
         final int attributes = attributes();
-        if ((attributes & BatchDescriptor.COMPRESSION_MASK) == 0) {
-            return cursor.wrap(this, attributes, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
+        if ((attributes & BatchDescriptor.COMPRESSION_MASK) != 0) {
+            return cursor.decompress(this, attributes, loadsAll);
         }
-        final Decompressor opener = decompressor();
-        final int length = opener.open(buffer, index, size);
-        return cursor.wrap(this, attributes, opener.buffer(), 0, length);
+        cursor.trim();
+        return cursor.wrap(this, attributes, buffer, index + BatchDescriptor.HEADER_LENGTH, index + size);
+    }
+
+    /**
+     * Returns the timestamp of the first record at or after an offset, without loading keys or values.
+     *
+     * @return milliseconds since the Unix epoch, or {@link #maxTimestamp()} if there is no such record
+     * @throws InvalidBatchException if the records cannot be decompressed or are malformed
+     */
+    public long timestampAt(long offset) {
+        final long[] found = {maxTimestamp()};
+        SharedRecordStreams.find(buffer, index, size, (at, timestamp) -> {
+            found[0] = at >= offset ? timestamp : found[0];
+            return at >= offset;
+        });
+        return found[0];
+    }
+
+    /**
+     * Computes what {@link #maxTimestamp()} should be from the records, without loading keys or values.
+     *
+     * @return milliseconds since the Unix epoch, at least -1
+     * @throws InvalidBatchException if the records cannot be decompressed or are malformed
+     */
+    public long computeMaxTimestamp() {
+        final long[] max = {BatchDescriptor.NO_TIMESTAMP};
+        SharedRecordStreams.find(buffer, index, size, (at, timestamp) -> {
+            max[0] = Math.max(max[0], timestamp);
+            return false;
+        });
+        return max[0];
     }
 
     /**
@@ -260,15 +304,10 @@ public final class RecordBatch {
      * @throws InvalidBatchException if the records cannot be decompressed
      */
     public byte[] recordBytes() {
-        if (!isCompressed()) {
-            final byte[] bytes = new byte[size - BatchDescriptor.HEADER_LENGTH];
-            buffer.getBytes(index + BatchDescriptor.HEADER_LENGTH, bytes);
-            return bytes;
+        try (Decompressor bytes = new Decompressor()) {
+            bytes.open(buffer, index, size, Compression.DECOMPRESSED_BYTES_MAX);
+            return bytes.copyAll();
         }
-        final Decompressor opener = decompressor();
-        final byte[] bytes = new byte[opener.open(buffer, index, size)];
-        opener.buffer().getBytes(0, bytes);
-        return bytes;
     }
 
     /** A bad field that the checksum covers is corruption if the checksum does not match. */
@@ -287,20 +326,11 @@ public final class RecordBatch {
                 : new InvalidBatchException(message);
     }
 
-    /** Releases the memory of a large decompressed batch. The cursor is invalid afterwards. */
-    void trim() {
-        if (decompressor != null && decompressor.buffer().capacity() > RETAINED_BYTES_MAX) {
-            decompressor.buffer().wrap(new byte[0]);
-            decompressor = null;
-        }
-    }
-
-    private Decompressor decompressor() {
-        Decompressor opener = decompressor;
-        if (opener == null) {
-            opener = new Decompressor(RETAINED_BYTES_MAX, Compression.DECOMPRESSED_BYTES_MAX);
-            decompressor = opener;
-        }
-        return opener;
+    /**
+     * Frees the memory of a large compressed batch, which requesting the next cursor also does. The cursor is invalid
+     * afterwards. The view keeps up to 2 MiB for reuse.
+     */
+    public void trim() {
+        cursor.trim();
     }
 }

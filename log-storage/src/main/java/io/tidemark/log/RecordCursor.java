@@ -1,10 +1,14 @@
 package io.tidemark.log;
 
+import io.tidemark.log.codec.Decompressor;
+import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.RecordFields;
+import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the records of a {@link RecordBatch} without allocating. Lengths are validated, so malformed records
@@ -24,6 +28,10 @@ public final class RecordCursor {
     private int next;
     private int number;
     private int delta;
+    /** Created by the first compressed batch. */
+    private @Nullable RecordStream stream;
+
+    private boolean isStreamed;
 
     RecordCursor() {}
 
@@ -42,18 +50,48 @@ public final class RecordCursor {
         next = from;
         number = -1;
         delta = -1;
+        isStreamed = false;
         return this;
+    }
+
+    /** Opens a compressed batch. Unless it is loaded whole, {@link #next} decompresses what exceeds the window. */
+    RecordCursor decompress(RecordBatch batch, int attributes, boolean loadsAll) {
+        if (stream == null) {
+            stream = new RecordStream(record);
+        }
+        final Decompressor bytes = stream.bytes();
+        // A failure must not leave the cursor in the previous batch.
+        recordCount = 0;
+        isStreamed = false;
+        stream.open(batch.buffer(), batch.index(), batch.sizeInBytes());
+        if (loadsAll) {
+            bytes.loadAll();
+        }
+        wrap(batch, attributes, bytes.buffer(), 0, bytes.limit());
+        if (!bytes.isEnd()) {
+            // Sends every next() to its last branch, so that other batches need no test per record.
+            recordCount = 0;
+            isStreamed = true;
+        }
+        return this;
+    }
+
+    /** Frees what a large compressed batch holds. */
+    void trim() {
+        if (stream != null) {
+            stream.close();
+        }
     }
 
     /**
      * Advances to the next record.
      *
      * @return false when there is none
-     * @throws InvalidBatchException if the bytes are not a valid record
+     * @throws InvalidBatchException if the bytes are not a valid record, or a stream of them cannot be decompressed
      */
     public boolean next() {
         if (number + 1 >= recordCount) {
-            return false;
+            return isStreamed && nextStreamed();
         }
         number++;
         // Kafka's compaction leaves gaps in a batch, so deltas grow but need not count.
@@ -70,9 +108,24 @@ public final class RecordCursor {
         return true;
     }
 
+    private boolean nextStreamed() {
+        final RecordStream records = Objects.requireNonNull(stream);
+        if (!records.hasNext()) {
+            records.close();
+            return false;
+        }
+        final BatchDefect defect = records.orLeftInBatch(records.load());
+        number++;
+        if (defect != BatchDefect.NONE) {
+            throw malformed(defect);
+        }
+        delta = record.offsetDelta();
+        return true;
+    }
+
     private InvalidBatchException malformed(BatchDefect defect) {
         return new InvalidBatchException("malformed record: " + defect.text() + ", baseOffset=" + baseOffset
-                + ", record=" + number + ", index=" + next + ", limit=" + limit
+                + ", record=" + number + (isStreamed ? "" : ", index=" + next + ", limit=" + limit)
                 + "; the batch is malformed or corrupt");
     }
 

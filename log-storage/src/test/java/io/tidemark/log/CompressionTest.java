@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.codec.Decompressor;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -167,24 +166,6 @@ class CompressionTest {
         assertTrue(batch.records().next());
     }
 
-    // A bomb: 8 MiB of zeros where 1 MiB is allowed.
-    @ParameterizedTest
-    @EnumSource(value = Compression.class, mode = Mode.EXCLUDE, names = "NONE")
-    void shouldRejectABomb(Compression compression) {
-        final BatchBuilder builder = new BatchBuilder((8 << 20) + 1000).compression(compression);
-        builder.append(1, null, new byte[8 << 20]);
-        builder.build(-1, (short) -1, -1);
-        final Decompressor opener = new Decompressor(0, 1 << 20);
-        final InvalidBatchException rejected =
-                assertThrows(InvalidBatchException.class, () -> opener.open(builder.buffer(), 0, builder.length()));
-        assertTrue(
-                String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=1048576"), rejected.getMessage());
-        final int exact = (8 << 20) + 13;
-        assertEquals(exact, new Decompressor(0, exact).open(builder.buffer(), 0, builder.length()));
-        final Decompressor less = new Decompressor(0, exact - 1);
-        assertThrows(InvalidBatchException.class, () -> less.open(builder.buffer(), 0, builder.length()));
-    }
-
     // The limit that leader and reader share: 64 MiB, whatever the size of the batch.
     @Test
     void shouldRejectABombAsLeaderAndAsReader() {
@@ -225,7 +206,6 @@ class CompressionTest {
         }
         builder.build(-1, (short) -1, -1);
         final byte[] good = built(builder);
-        final Decompressor opener = new Decompressor(0, 1 << 20);
         final RecordBatch view = new RecordBatch();
         int rejected = 0;
         for (int run = 0; run < 3000; run++) {
@@ -236,7 +216,6 @@ class CompressionTest {
             final UnsafeBuffer batch = new UnsafeBuffer(bad, 0, bad.length - random.nextInt(2) * random.nextInt(30));
             batch.putInt(8, batch.capacity() - 12, ByteOrder.BIG_ENDIAN);
             try {
-                assertTrue(opener.open(batch, 0, batch.capacity()) <= 1 << 20);
                 final RecordCursor records =
                         view.wrap(batch, 0, batch.capacity()).records();
                 while (records.next()) {

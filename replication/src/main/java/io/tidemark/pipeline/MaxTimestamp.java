@@ -1,7 +1,6 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
@@ -24,11 +23,7 @@ final class MaxTimestamp {
         if (!batch.isValid()) {
             return null;
         }
-        long max = -1;
-        RecordCursor records = batch.records();
-        while (records.next()) {
-            max = Math.max(max, records.timestamp());
-        }
+        long max = batch.computeMaxTimestamp();
         if (max == batch.maxTimestamp()) {
             return null;
         }

@@ -7,7 +7,6 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
@@ -72,15 +71,10 @@ final class OffsetLookup {
 
     private long timestampAt(long offset) {
         try {
-            RecordCursor records = batch.records();
-            while (records.next()) {
-                if (records.offset() >= offset) {
-                    return records.timestamp();
-                }
-            }
+            return batch.timestampAt(offset);
         } catch (MissingCodecException e) {
             // The search has then returned the start of the batch, whose header is all that can be read.
+            return batch.maxTimestamp();
         }
-        return batch.maxTimestamp();
     }
 }

@@ -1,6 +1,8 @@
 package io.tidemark.log.codec;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 
 /** One way to compress bytes, stateless. Thread-safe. */
 interface Codec {
@@ -12,8 +14,35 @@ interface Codec {
      *
      * @return number of bytes of the result, or {@link #NO_ROOM}
      */
-    int compress(byte[] from, int length, byte[] to, int room) throws IOException;
+    default int compress(byte[] from, int length, byte[] to, int room) throws IOException {
+        final FixedOutput target = new FixedOutput(to, room);
+        try (OutputStream stream = compressing(target, false)) {
+            stream.write(from, 0, length);
+        }
+        return target.result();
+    }
 
-    /** Decompresses untrusted input. Must allocate no more than {@code to} allows. */
-    void decompress(byte[] from, int length, BoundedBytes to) throws IOException;
+    /** Returns a stream that compresses. A wide one takes more memory to find distant repetitions. */
+    OutputStream compressing(OutputStream to, boolean isWide) throws IOException;
+
+    /**
+     * Returns a stream that decompresses untrusted input, which it may modify.
+     *
+     * @param historyMax the most heap that it may take for earlier output, beyond a block of a few MiB
+     */
+    InputStream decompressing(byte[] from, int length, int historyMax) throws IOException;
+
+    /** Whether to try {@link #decompress} first, because a stream is expensive to create. */
+    default boolean prefersArrays() {
+        return false;
+    }
+
+    /**
+     * Decompresses untrusted input in one call.
+     *
+     * @return number of bytes of the result, or {@link #NO_ROOM}
+     */
+    default int decompress(byte[] from, int length, byte[] to) throws IOException {
+        return NO_ROOM;
+    }
 }

@@ -3,11 +3,13 @@ package io.tidemark.log.codec;
 import io.tidemark.log.Compression;
 import io.tidemark.log.MissingCodecException;
 import java.io.IOException;
+import java.io.OutputStream;
 import org.agrona.MutableDirectBuffer;
 
-/** Compresses the records of batches. Keeps memory of about twice the largest batch. Not thread-safe. */
+/** Compresses the records of batches. Keeps at most 2 MiB between calls. Not thread-safe. */
 public final class Compressor {
     private static final int PROBE_BYTES = 64;
+    private static final int RETAINED_BYTES_MAX = 1 << 20;
 
     private final Compression compression;
     private final Codec codec;
@@ -31,18 +33,23 @@ public final class Compressor {
         return compression;
     }
 
+    /** Returns a stream that compresses, and must be closed. A wide one takes more memory to find distant repeats. */
+    public OutputStream stream(OutputStream to, boolean isWide) throws IOException {
+        return codec.compressing(to, isWide);
+    }
+
     /** Compresses in place and returns the new length, or changes nothing if the result would not be smaller. */
     public int compress(MutableDirectBuffer buffer, int index, int length) {
-        if (plain.length < length) {
-            plain = new byte[length];
+        final byte[] from = plain.length < length ? new byte[length] : plain;
+        final byte[] to = packed.length < length ? new byte[length] : packed;
+        if (length <= RETAINED_BYTES_MAX) {
+            plain = from;
+            packed = to;
         }
-        if (packed.length < length) {
-            packed = new byte[length];
-        }
-        buffer.getBytes(index, plain, 0, length);
+        buffer.getBytes(index, from, 0, length);
         final int result;
         try {
-            result = codec.compress(plain, length, packed, length - 1);
+            result = codec.compress(from, length, to, length - 1);
         } catch (final IOException e) {
             throw new IllegalStateException(
                     "records cannot be compressed: codec=" + compression.label() + ", bytes=" + length, e);
@@ -50,7 +57,7 @@ public final class Compressor {
         if (result == Codec.NO_ROOM) {
             return length;
         }
-        buffer.putBytes(index, packed, 0, result);
+        buffer.putBytes(index, to, 0, result);
         return result;
     }
 }

@@ -8,21 +8,18 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
 
-/** LZ4 frames of independent blocks of 64 KiB without content checksum, as Kafka's producer writes them. */
+/**
+ * LZ4 frames of independent blocks of 64 KiB without content checksum, as Kafka's producer writes them. The format
+ * allows blocks of up to 4 MiB, and reading holds one at a time.
+ */
 final class Lz4Codec implements Codec {
     @Override
-    public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
-        final FixedOutput target = new FixedOutput(to, room);
-        try (OutputStream stream = new LZ4FrameOutputStream(target, BLOCKSIZE.SIZE_64KB)) {
-            stream.write(from, 0, length);
-        }
-        return target.result();
+    public OutputStream compressing(OutputStream to, boolean isWide) throws IOException {
+        return new LZ4FrameOutputStream(to, isWide ? BLOCKSIZE.SIZE_4MB : BLOCKSIZE.SIZE_64KB);
     }
 
     @Override
-    public void decompress(byte[] from, int length, BoundedBytes to) throws IOException {
-        try (InputStream stream = new LZ4FrameInputStream(new ByteArrayInputStream(from, 0, length))) {
-            to.readAll(stream);
-        }
+    public InputStream decompressing(byte[] from, int length, int historyMax) throws IOException {
+        return new LZ4FrameInputStream(new ByteArrayInputStream(from, 0, length));
     }
 }

@@ -1,19 +1,22 @@
 package io.tidemark.log.codec;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyOutputStream;
 
 /**
  * Snappy in the frames of snappy-java's streams: eight bytes {@code 82 'SNAPPY' 00}, version 1 and least compatible
  * version 1 (4 bytes each, big-endian), then blocks of a length (4 bytes) and so many bytes. Bytes without this
- * beginning are taken for one bare block, as Kafka takes them. The frames are walked here and not by the library's
- * stream, because that one reserves as much as a block claims.
+ * beginning are taken for one bare block, as Kafka takes them.
  */
 final class SnappyCodec implements Codec {
-    private static final long MAGIC = 0x82534e4150505900L;
-    private static final int VERSION = 1;
-    private static final int HEADER = 16;
+    static final long MAGIC = 0x82534e4150505900L;
+    static final int VERSION = 1;
+    static final int HEADER = 16;
+
     private static final int BLOCK = 32 * 1024;
 
     @Override
@@ -35,37 +38,15 @@ final class SnappyCodec implements Codec {
     }
 
     @Override
-    public void decompress(byte[] from, int length, BoundedBytes to) throws IOException {
-        final ByteBuffer source = ByteBuffer.wrap(from, 0, length);
-        if (length < Long.BYTES || source.getLong(0) != MAGIC) {
-            block(from, 0, length, to);
-            return;
-        }
-        while (source.hasRemaining()) {
-            if (source.remaining() >= HEADER && source.getLong(source.position()) == MAGIC) {
-                final int least = source.getInt(source.position() + Long.BYTES + Integer.BYTES);
-                if (least > VERSION) {
-                    throw new IOException("snappy frames of a newer version: version=" + least);
-                }
-                source.position(source.position() + HEADER);
-                continue;
-            }
-            final int bytes = source.remaining() < Integer.BYTES ? -1 : source.getInt();
-            if (bytes < 1 || bytes > source.remaining()) {
-                throw new IOException(
-                        "snappy block does not fit: blockBytes=" + bytes + ", left=" + source.remaining());
-            }
-            block(from, source.position(), bytes, to);
-            source.position(source.position() + bytes);
-        }
+    public OutputStream compressing(OutputStream to, boolean isWide) {
+        return new SnappyOutputStream(to, isWide ? 2 * BLOCK : BLOCK);
     }
 
-    private static void block(byte[] from, int index, int length, BoundedBytes to) throws IOException {
-        final int claimed = Snappy.uncompressedLength(from, index, length);
-        if (claimed < 0) {
-            throw new IOException("snappy block claims a negative length: claimedBytes=" + claimed);
+    @Override
+    public InputStream decompressing(byte[] from, int length, int historyMax) throws IOException {
+        if (length == 0) {
+            throw new IOException("snappy block is empty");
         }
-        to.reserve(claimed);
-        to.added(Snappy.uncompress(from, index, length, to.array(), to.length()));
+        return new SnappyInput(from, length, historyMax);
     }
 }

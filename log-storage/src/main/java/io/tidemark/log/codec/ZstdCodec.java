@@ -2,15 +2,18 @@ package io.tidemark.log.codec;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdInputStream;
+import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 
 /**
- * Zstandard, by calls on whole arrays: a stream would reserve the window that the frame claims, while these use the
- * target as window.
+ * Zstandard. A call on whole arrays uses its target as the window, while a stream allocates one in native memory.
  */
 final class ZstdCodec implements Codec {
     private static final int LEVEL = 3;
-    private static final int GUESS = 4;
 
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {
@@ -18,24 +21,26 @@ final class ZstdCodec implements Codec {
     }
 
     @Override
-    public void decompress(byte[] from, int length, BoundedBytes to) throws IOException {
-        int room = Math.max(to.array().length, length <= to.bytesMax() / GUESS ? length * GUESS : to.bytesMax());
-        final long claimed = Zstd.getFrameContentSize(from, 0, length);
-        if (claimed > 0) {
-            room = (int) Math.min(Math.max(claimed, room), Integer.MAX_VALUE);
-        }
-        while (true) {
-            to.reserve(room);
-            final byte[] target = to.array();
-            final long n = result(() -> Zstd.decompressByteArray(target, 0, target.length, from, 0, length));
-            if (n != NO_ROOM) {
-                to.added((int) n);
-                return;
-            }
-            room = target.length == to.bytesMax()
-                    ? to.bytesMax() + 1
-                    : (int) Math.min(2L * target.length, to.bytesMax());
-        }
+    public OutputStream compressing(OutputStream to, boolean isWide) throws IOException {
+        final ZstdOutputStreamNoFinalizer stream = new ZstdOutputStreamNoFinalizer(to, LEVEL);
+        return isWide ? stream.setLong(ZstdFrames.WINDOW_LOG_MAX) : stream;
+    }
+
+    @Override
+    public InputStream decompressing(byte[] from, int length, int historyMax) throws IOException {
+        ZstdFrames.limitWindows(from, length);
+        // This stream's finalizer frees the window of a cursor that the application abandons.
+        return new ZstdInputStream(new ByteArrayInputStream(from, 0, length));
+    }
+
+    @Override
+    public boolean prefersArrays() {
+        return true;
+    }
+
+    @Override
+    public int decompress(byte[] from, int length, byte[] to) throws IOException {
+        return (int) result(() -> Zstd.decompressByteArray(to, 0, to.length, from, 0, length));
     }
 
     /** A call of the library. */

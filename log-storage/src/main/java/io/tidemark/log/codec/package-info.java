@@ -1,5 +1,5 @@
 /**
- * Compresses and decompresses records; start at {@code Compressor} and {@code Decompressor}. Each library is referenced
+ * Compresses and decompresses records; start at {@code Compressor} and {@code RecordStream}. Each library is referenced
  * by one class and loaded on first use. Not thread-safe.
  *
  * <p>Internal: not part of the API.

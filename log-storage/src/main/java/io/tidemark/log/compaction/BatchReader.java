@@ -1,9 +1,8 @@
 package io.tidemark.log.compaction;
 
-import io.tidemark.log.Compression;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.codec.Decompressor;
+import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
@@ -14,20 +13,19 @@ import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Reads and validates the batches and records of a closed segment. Like {@code BatchScanner} it uses the channel, but
- * it holds each batch whole. Invalid bytes cause an {@link InvalidBatchException}.
+ * it holds each batch whole, as it is stored.
+ * Invalid bytes cause an {@link InvalidBatchException}.
  */
 public final class BatchReader {
     private static final int WINDOW_BYTES = 256 << 10;
 
     private final BatchChecksum checksum = new BatchChecksum();
-    private final Decompressor decompressor = new Decompressor(4 << 20, Compression.DECOMPRESSED_BYTES_MAX);
     private final RecordBatch batch = new RecordBatch();
-    private final RecordFields record = new RecordFields();
+    private final RecordStream records = new RecordStream(new RecordFields());
     private final UnsafeBuffer window = new UnsafeBuffer(new byte[0]);
     private int windowStart;
     private int windowEnd;
@@ -37,14 +35,6 @@ public final class BatchReader {
     private int nextPosition;
     private long nextOffset;
     private long workBytes;
-
-    private DirectBuffer records = window;
-    private int recordStart;
-    private int recordEnd;
-    private int recordsLimit;
-    private int recordsLeft;
-    private int nextDelta;
-    private int lastDelta;
 
     /** Moves to before the first batch of a segment. */
     public void begin(Segment segment, long endOffset) {
@@ -106,35 +96,26 @@ public final class BatchReader {
         }
     }
 
-    /** Moves to before the first record of the batch, decompressing if necessary. */
+    /** Moves to before the first record of the batch, which must have one. */
     void openRecords() {
-        recordsLeft = batch.recordCount();
-        nextDelta = 0;
-        lastDelta = (int) (batch.lastOffset() - batch.baseOffset());
-        if (recordsLeft == 0 || BatchDescriptor.codec(window, batch.index()) == 0) {
-            records = window;
-            recordEnd = batch.index() + BatchDescriptor.HEADER_LENGTH;
-            recordsLimit = batch.index() + batch.sizeInBytes();
-        } else {
-            recordEnd = 0;
-            recordsLimit = decompressor.open(window, batch.index(), batch.sizeInBytes());
-            records = decompressor.buffer();
-            workBytes += recordsLimit;
+        records.open(window, batch.index(), batch.sizeInBytes());
+        if (batch.isCompressed()) {
+            workBytes += records.bytes().limit();
         }
     }
 
+    /** Reads the next record's numbers and key. */
     boolean nextRecord() {
-        if (recordsLeft == 0) {
+        if (!records.hasNext()) {
             return false;
         }
-        recordsLeft--;
-        recordStart = recordEnd;
-        recordEnd = record.read(records, recordStart, recordsLimit, nextDelta, lastDelta);
-        if (recordEnd < 0) {
-            require(RecordFields.defectOf(recordEnd));
-        }
-        nextDelta = record.offsetDelta() + 1;
+        require(records.skimWithKey());
         return true;
+    }
+
+    /** Frees the codec's native memory. */
+    public void release() {
+        records.close();
     }
 
     /** The position of the current batch in its file. */
@@ -151,16 +132,7 @@ public final class BatchReader {
         return batch;
     }
 
-    RecordFields record() {
-        return record;
-    }
-
-    /** The buffer that the fields of {@link #record} refer to. */
-    DirectBuffer records() {
+    RecordStream records() {
         return records;
-    }
-
-    int recordStart() {
-        return recordStart;
     }
 }

@@ -2,33 +2,29 @@ package io.tidemark.log.compaction;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 
-import io.tidemark.log.Compression;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.codec.Compressor;
+import io.tidemark.log.codec.ByteSink;
+import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.format.RecordFields;
-import io.tidemark.log.format.Varint;
 import java.io.IOException;
-import org.agrona.ExpandableArrayBuffer;
-import org.agrona.collections.IntArrayList;
-import org.jspecify.annotations.Nullable;
+import java.util.BitSet;
+import org.agrona.MutableDirectBuffer;
 
 /**
  * Rebuilds a batch from some of its records, preserving offsets, sequence numbers, timestamps, headers and the codec.
+ * It reads the selected records again from the reader's stream.
  */
 public final class BatchRewriter {
-    private static final int HEADER = BatchDescriptor.HEADER_LENGTH;
-
     private final BatchReader reader;
     private final int batchBytesMax;
-    /** The indexes of the selected records in the reader's buffer. */
-    private final IntArrayList selected = new IntArrayList();
+    /** By the number of the record in the reader's batch. */
+    private final BitSet selected = new BitSet();
 
-    private final RecordFields record = new RecordFields();
-    private final ExpandableArrayBuffer target = new ExpandableArrayBuffer();
+    private final RewrittenBatch target = new RewrittenBatch();
     private final BatchChecksum checksum = new BatchChecksum();
-    private final @Nullable Compressor[] compressors = new Compressor[BatchDescriptor.COMPRESSION_MAX + 1];
+    private int count;
+    private long maxTimestampDelta;
 
     public BatchRewriter(BatchReader reader, int batchBytesMax) {
         this.reader = reader;
@@ -37,14 +33,16 @@ public final class BatchRewriter {
 
     void clear() {
         selected.clear();
+        count = 0;
     }
 
-    void add(int recordStart) {
-        selected.addInt(recordStart);
+    void add(int number) {
+        selected.set(number);
+        count++;
     }
 
     int count() {
-        return selected.size();
+        return count;
     }
 
     /** Writes what remains of the reader's batch. */
@@ -53,93 +51,81 @@ public final class BatchRewriter {
         if (verdict == RecordFilter.Verdict.COPY) {
             output.append(batch.buffer(), batch.index(), batch.sizeInBytes());
         } else if (verdict == RecordFilter.Verdict.REWRITE) {
-            writeRange(0, count(), 0, (int) (batch.lastOffset() - batch.baseOffset()), output);
+            writeRange(selected.nextSetBit(0), count, 0, (int) (batch.lastOffset() - batch.baseOffset()), output);
         }
     }
 
-    /** Writes a range of the selected records as the batch for an inclusive range of the original offset deltas. */
-    private void writeRange(int from, int to, int firstDelta, int lastDelta, CleanedSegment output) throws IOException {
+    /** Writes selected records from a number on, as the batch for an inclusive range of the original offset deltas. */
+    private void writeRange(int first, int records, int firstDelta, int lastDelta, CleanedSegment output)
+            throws IOException {
         final RecordBatch batch = reader.batch();
-        target.putBytes(0, batch.buffer(), batch.index(), HEADER);
-        final int size = HEADER + compress(copyRecords(from, to, firstDelta) - HEADER);
-        if (size > Math.max(batchBytesMax, batch.sizeInBytes()) && to - from > 1) {
+        final int sizeMax = Math.max(batchBytesMax, batch.sizeInBytes());
+        target.begin(batch, sizeMax, false);
+        int size = encode(first, records, firstDelta);
+        if (size > sizeMax && records > 1) {
             // The producer compressed better than this codec does. Split the batch, or it might not fit in a fetch.
-            final int middle = (from + to) >>> 1;
-            read(middle);
-            final int middleDelta = record.offsetDelta();
-            writeRange(from, middle, firstDelta, middleDelta - 1, output);
-            writeRange(middle, to, middleDelta, lastDelta, output);
+            int middle = first;
+            for (int i = 0; i < records / 2; i++) {
+                middle = selected.nextSetBit(middle + 1);
+            }
+            final int middleDelta = offsetDeltaOf(middle);
+            writeRange(first, records / 2, firstDelta, middleDelta - 1, output);
+            writeRange(middle, records - records / 2, middleDelta, lastDelta, output);
             return;
         }
-        target.putLong(BatchDescriptor.BASE_OFFSET, batch.baseOffset() + firstDelta, BIG_ENDIAN);
-        target.putInt(BatchDescriptor.LENGTH, size - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
-        target.putInt(BatchDescriptor.LAST_OFFSET_DELTA, lastDelta - firstDelta, BIG_ENDIAN);
-        target.putInt(BatchDescriptor.RECORD_COUNT, to - from, BIG_ENDIAN);
+        if (target.isIncomplete()) {
+            // One large record cannot be split, and must be written whatever its size.
+            target.begin(batch, Integer.MAX_VALUE, true);
+            size = encode(first, records, firstDelta);
+        }
+        final MutableDirectBuffer bytes = target.buffer();
+        bytes.putLong(BatchDescriptor.BASE_OFFSET, batch.baseOffset() + firstDelta, BIG_ENDIAN);
+        bytes.putInt(BatchDescriptor.LENGTH, size - BatchDescriptor.LENGTH_OVERHEAD, BIG_ENDIAN);
+        bytes.putInt(BatchDescriptor.LAST_OFFSET_DELTA, lastDelta - firstDelta, BIG_ENDIAN);
+        bytes.putInt(BatchDescriptor.RECORD_COUNT, records, BIG_ENDIAN);
+        if (records > 0 && !BatchDescriptor.isAppendTime(bytes, 0)) {
+            bytes.putLong(BatchDescriptor.MAX_TIMESTAMP, batch.baseTimestamp() + maxTimestampDelta, BIG_ENDIAN);
+        }
         if (batch.baseSequence() >= 0) {
-            target.putInt(
+            bytes.putInt(
                     BatchDescriptor.BASE_SEQUENCE, (batch.baseSequence() + firstDelta) & Integer.MAX_VALUE, BIG_ENDIAN);
         }
-        final int crc = checksum.sum(target, BatchDescriptor.ATTRIBUTES, size - BatchDescriptor.ATTRIBUTES);
-        target.putInt(BatchDescriptor.CRC, crc, BIG_ENDIAN);
-        output.append(target, 0, size);
+        final int crc = checksum.sum(bytes, BatchDescriptor.ATTRIBUTES, size - BatchDescriptor.ATTRIBUTES);
+        bytes.putInt(BatchDescriptor.CRC, crc, BIG_ENDIAN);
+        output.append(bytes, 0, size);
     }
 
-    /** Copies records after the header, updates its maximum timestamp, and returns their end. */
-    private int copyRecords(int from, int to, int firstDelta) {
-        long maxDelta = Long.MIN_VALUE;
-        int at = HEADER;
-        for (int i = from; i < to; i++) {
-            final int end = read(i);
-            int start = selected.getInt(i);
-            if (firstDelta > 0) {
-                start = record.keyOffset();
-                at = putPrefix(at, record.offsetDelta() - firstDelta, end - start);
+    /** Copies records to the target and returns its size. Stops early once the target is incomplete. */
+    private int encode(int first, int records, int firstDelta) throws IOException {
+        final RecordStream stream = reader.records();
+        maxTimestampDelta = Long.MIN_VALUE;
+        try {
+            if (records > 0) {
+                stream.rewind();
             }
-            target.putBytes(at, reader.records(), start, end - start);
-            at += end - start;
-            maxDelta = Math.max(maxDelta, record.timestampDelta());
-        }
-        if (from < to && !BatchDescriptor.isAppendTime(target, 0)) {
-            target.putLong(BatchDescriptor.MAX_TIMESTAMP, reader.batch().baseTimestamp() + maxDelta, BIG_ENDIAN);
-        }
-        return at;
-    }
-
-    private int read(int number) {
-        return record.read(
-                reader.records(), selected.getInt(number), reader.records().capacity(), 0, Integer.MAX_VALUE);
-    }
-
-    /** Writes the fields that precede the key's bytes, with a new offset delta. */
-    private int putPrefix(int index, int offsetDelta, int restBytes) {
-        final int length = 1
-                + Varint.sizeOf(record.timestampDelta())
-                + Varint.sizeOf(offsetDelta)
-                + Varint.sizeOf(record.keyLength())
-                + restBytes;
-        int at = Varint.putInt(target, index, length);
-        target.putByte(at++, (byte) 0);
-        at = Varint.putLong(target, at, record.timestampDelta());
-        at = Varint.putInt(target, at, offsetDelta);
-        return Varint.putInt(target, at, record.keyLength());
-    }
-
-    /** Returns the new length of the records. Clears the codec if it saves nothing. */
-    private int compress(int length) {
-        final int codec = BatchDescriptor.codec(target, 0);
-        int packed = length;
-        if (codec != 0 && length > 0) {
-            Compressor compressor = compressors[codec];
-            if (compressor == null) {
-                compressor = new Compressor(Compression.ofId(codec));
-                compressors[codec] = compressor;
+            for (int number = 0, left = records; left > 0 && !target.isIncomplete(); number++) {
+                if (number >= first && selected.get(number)) {
+                    stream.copy(firstDelta, target);
+                    maxTimestampDelta =
+                            Math.max(maxTimestampDelta, stream.record().timestampDelta());
+                    left--;
+                } else {
+                    stream.skip();
+                }
             }
-            packed = compressor.compress(target, HEADER, length);
+            return target.finish();
+        } finally {
+            target.close();
         }
-        if (packed == length) {
-            final int attributes = BatchDescriptor.attributes(target, 0) & ~BatchDescriptor.COMPRESSION_MASK;
-            target.putShort(BatchDescriptor.ATTRIBUTES, (short) attributes, BIG_ENDIAN);
+    }
+
+    private int offsetDeltaOf(int number) {
+        final RecordStream stream = reader.records();
+        stream.rewind();
+        for (int i = 0; i < number; i++) {
+            stream.skip();
         }
-        return packed;
+        stream.copy(0, ByteSink.DISCARD);
+        return stream.record().offsetDelta();
     }
 }

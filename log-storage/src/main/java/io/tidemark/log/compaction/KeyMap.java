@@ -8,8 +8,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Finds the last record of each key in a range of offsets, within a memory limit. Keys are compared whole, so a hash
- * collision cannot remove a record. One bit per offset marks the last records, so the range itself is filtered without
- * lookups.
+ * collision cannot remove a record; {@code RecordStream} shortens keys above 64 KiB with SHA-256. One bit per offset
+ * marks the last records, so the range itself is filtered without lookups.
  *
  * <p>The table uses linear probing. A slot holds a hash and the address of an entry in a page; an entry holds a
  * relative offset, the key length and the key. Memory is allocated as keys arrive.

@@ -1,6 +1,7 @@
 package io.tidemark.log.compaction;
 
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.RecordFields;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
@@ -72,40 +73,57 @@ public final class RecordFilter {
         if (batch.producerId() >= 0 && batch.baseSequence() >= 0) {
             recent.add(batch.producerId(), batch.baseOffset());
         }
-        if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && !batch.isControl() && !isAborted(batch)) {
+        if (dirtyFrom < endOffset && batch.lastOffset() >= dirtyFrom && !batch.isControl() && hasRecords(batch)) {
             mapKeys(reader, batch.baseOffset());
         }
         return batch.nextOffset() < endOffset;
     }
 
+    /** Adds the batch's dirty records to the map, in groups while their keys stay in place. */
     private void mapKeys(BatchReader reader, long baseOffset) {
+        final RecordStream records = reader.records();
         reader.openRecords();
-        int count = KeyMap.PREFETCH_MAX;
-        while (count == KeyMap.PREFETCH_MAX) {
-            count = readKeys(reader, baseOffset);
-            keys.prefetch(reader.records(), keyIndexes, keyLengths, count);
-            for (int i = 0; i < count; i++) {
-                if (!keys.put(reader.records(), keyIndexes[i], keyLengths[i], keyedOffsets[i])) {
-                    endOffset = keyedOffsets[i];
-                    return;
+        int count = 0;
+        while (reader.nextRecord()) {
+            final long offset = baseOffset + records.record().offsetDelta();
+            if (offset < dirtyFrom) {
+                continue;
+            }
+            if (records.isKeyStable()) {
+                keyIndexes[count] = records.keyIndex();
+                keyLengths[count] = records.keyLength();
+                keyedOffsets[count++] = offset;
+                if (count < KeyMap.PREFETCH_MAX) {
+                    continue;
                 }
             }
+            if (!putGroup(records.bytes().buffer(), count)
+                    || (!records.isKeyStable()
+                            && !put(records.keyBuffer(), records.keyIndex(), records.keyLength(), offset))) {
+                return;
+            }
+            count = 0;
         }
+        putGroup(records.bytes().buffer(), count);
     }
 
-    /** Fills the arrays with the batch's next dirty records, and returns their number. */
-    private int readKeys(BatchReader reader, long baseOffset) {
-        final RecordFields record = reader.record();
-        int count = 0;
-        while (count < KeyMap.PREFETCH_MAX && reader.nextRecord()) {
-            final long offset = baseOffset + record.offsetDelta();
-            if (offset >= dirtyFrom) {
-                keyIndexes[count] = record.keyOffset();
-                keyLengths[count] = record.keyLength();
-                keyedOffsets[count++] = offset;
+    private boolean putGroup(DirectBuffer buffer, int count) {
+        keys.prefetch(buffer, keyIndexes, keyLengths, count);
+        for (int i = 0; i < count; i++) {
+            if (!put(buffer, keyIndexes[i], keyLengths[i], keyedOffsets[i])) {
+                return false;
             }
         }
-        return count;
+        return true;
+    }
+
+    /** Ends the pass at the record if the map is full. */
+    private boolean put(DirectBuffer buffer, int index, int length, long offset) {
+        final boolean fits = keys.put(buffer, index, length, offset);
+        if (!fits) {
+            endOffset = offset;
+        }
+        return fits;
     }
 
     /**
@@ -123,14 +141,11 @@ public final class RecordFilter {
         final boolean isSuperseded = baseOffset >= dirtyFrom
                 && batch.lastOffset() < endOffset
                 && !keys.hasLatest(baseOffset, batch.lastOffset());
-        if (!isSuperseded && batch.lastOffset() >= startOffset && !isAborted(batch)) {
+        if (!isSuperseded && batch.lastOffset() >= startOffset && hasRecords(batch)) {
             reader.openRecords();
-            while (reader.nextRecord()) {
-                if (keeps(
-                        reader.records(),
-                        reader.record(),
-                        baseOffset + reader.record().offsetDelta())) {
-                    selected.add(reader.recordStart());
+            for (int number = 0; reader.nextRecord(); number++) {
+                if (keeps(reader.records(), baseOffset)) {
+                    selected.add(number);
                 }
             }
         }
@@ -143,13 +158,15 @@ public final class RecordFilter {
         return selected.count() == batch.recordCount() ? Verdict.COPY : Verdict.REWRITE;
     }
 
-    private boolean keeps(DirectBuffer buffer, RecordFields record, long offset) {
+    private boolean keeps(RecordStream records, long baseOffset) {
+        final RecordFields record = records.record();
+        final long offset = baseOffset + record.offsetDelta();
         if (offset >= endOffset || record.keyLength() < 0) {
             return true;
         }
         final boolean isLatest = offset >= dirtyFrom
                 ? keys.hasLatest(offset, offset)
-                : offset >= startOffset && !keys.contains(buffer, record.keyOffset(), record.keyLength());
+                : offset >= startOffset && !keys.contains(records.keyBuffer(), records.keyIndex(), records.keyLength());
         if (isLatest && record.valueLength() < 0) {
             if (offset < tombstonesBelow) {
                 return false;
@@ -159,8 +176,9 @@ public final class RecordFilter {
         return isLatest;
     }
 
-    private boolean isAborted(RecordBatch batch) {
-        return batch.isTransactional() && outcomes.apply(batch) == Outcome.ABORTED;
+    /** Aborted records do not count. */
+    private boolean hasRecords(RecordBatch batch) {
+        return batch.recordCount() > 0 && !(batch.isTransactional() && outcomes.apply(batch) == Outcome.ABORTED);
     }
 
     /** Kafka's compaction can remove the marker of a transaction that has no records left. */

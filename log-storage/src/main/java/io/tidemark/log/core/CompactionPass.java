@@ -263,6 +263,7 @@ public final class CompactionPass {
 
     /** Closes an unfinished copy, and optionally deletes it. */
     public void release(boolean deletes) {
+        reader.release();
         final CleanedSegment copy = output;
         output = null;
         if (copy != null) {

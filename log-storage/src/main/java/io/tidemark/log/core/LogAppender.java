@@ -1,6 +1,5 @@
 package io.tidemark.log.core;
 
-import io.tidemark.log.Compression;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
@@ -9,7 +8,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogDurability;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
-import io.tidemark.log.codec.Decompressor;
+import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.AppendTimeStamp;
 import io.tidemark.log.format.BatchChecksum;
 import io.tidemark.log.format.BatchDefect;
@@ -34,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogAppender {
     private static final String GAP_MARKER = "tidemark.gaps";
-    private static final int RETAINED_BYTES_MAX = 64 << 10;
     private static final int GATHERED_MAX = 1 << 20;
 
     private final LogState state;
@@ -42,7 +40,6 @@ public final class LogAppender {
     private final BatchChecksum checksum = new BatchChecksum();
     private final RecordFields record = new RecordFields();
     private final AppendTimeStamp stamp = new AppendTimeStamp();
-    private @Nullable Decompressor decompressor;
     private final boolean isGathering;
     private final long timestampDifferenceMaxMs;
     private boolean isHeld;
@@ -170,22 +167,14 @@ public final class LogAppender {
 
     /** The leader parses the records under every codec, so that unreadable ones never enter the log. */
     private BatchDefect checkRecords(DirectBuffer batch, int index, int length) {
-        if (BatchDescriptor.codec(batch, index) == 0) {
-            return checkRecords(batch, index, batch, index + BatchDescriptor.HEADER_LENGTH, index + length);
+        final boolean requiresKeys = state.config().cleanupPolicy().compacts();
+        if (BatchDescriptor.codec(batch, index) != 0) {
+            return SharedRecordStreams.check(batch, index, length, requiresKeys);
         }
-        Decompressor opener = decompressor;
-        if (opener == null) {
-            opener = new Decompressor(RETAINED_BYTES_MAX, Compression.DECOMPRESSED_BYTES_MAX);
-            decompressor = opener;
-        }
-        final int bytes = opener.open(batch, index, length);
-        return checkRecords(batch, index, opener.buffer(), 0, bytes);
-    }
-
-    private BatchDefect checkRecords(DirectBuffer batch, int index, DirectBuffer records, int from, int end) {
-        final BatchDefect defect = BatchValidator.checkRecords(batch, index, records, from, end, record);
-        return defect == BatchDefect.NONE && state.config().cleanupPolicy().compacts()
-                ? BatchValidator.checkKeys(records, from, end, record)
+        final int from = index + BatchDescriptor.HEADER_LENGTH;
+        final BatchDefect defect = BatchValidator.checkRecords(batch, index, index + length, record);
+        return defect == BatchDefect.NONE && requiresKeys
+                ? BatchValidator.checkKeys(batch, from, index + length, record)
                 : defect;
     }
 
@@ -287,13 +276,16 @@ public final class LogAppender {
     private void store(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
                 baseOffset + (BatchDescriptor.lastOffset(batch, index) - BatchDescriptor.baseOffset(batch, index));
+        boolean isChanging = true;
         try {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
+            isChanging = false;
             appendTimeMs = isStamped ? state.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
             final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
             if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
                 throw state.fail("write to mapped memory failed verification", null);
             }
+            isChanging = true;
             writer.publish(lastOffset, length);
             if (!writer.gathers()) {
                 state.publishEnd(lastOffset + 1);
@@ -322,6 +314,12 @@ public final class LogAppender {
         } catch (final InternalError e) {
             // A mapped page is inaccessible. The JVM may throw this some time after the access.
             throw state.fail("mapped memory cannot be accessed", e);
+        } catch (final OutOfMemoryError e) {
+            // Unpublished bytes are overwritten by the next batch, but a roll or publication may be half done.
+            if (!isChanging) {
+                throw e;
+            }
+            throw state.fail("batch cannot be appended", e);
         }
     }
 

@@ -8,8 +8,8 @@ import io.tidemark.log.LogSlice;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.recovery.SegmentGaps;
@@ -327,11 +327,7 @@ public final class LogReader {
     private static boolean isSound(RecordBatch batch) {
         try {
             batch.ensureValid();
-            final RecordCursor records = batch.records();
-            boolean isMore = records.next();
-            while (isMore) {
-                isMore = records.next();
-            }
+            SharedRecordStreams.find(batch.buffer(), batch.index(), batch.sizeInBytes(), (offset, time) -> false);
             return true;
         } catch (final MissingCodecException e) {
             return true;

@@ -5,8 +5,8 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
 import io.tidemark.log.TimestampType;
+import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.LogView;
@@ -83,13 +83,9 @@ final class TimestampSearch {
                     && batch.recordCount() == batch.nextOffset() - batch.baseOffset()) {
                 return Math.max(batch.baseOffset(), start);
             }
-            final RecordCursor records = batch.records();
-            while (records.next()) {
-                if (records.timestamp() >= timestamp && records.offset() >= start) {
-                    return records.offset();
-                }
-            }
-            return Log.NO_OFFSET;
+            final long found =
+                    SharedRecordStreams.find(buffer, at, bytes, (offset, time) -> time >= timestamp && offset >= start);
+            return found < 0 ? Log.NO_OFFSET : found;
         } catch (final MissingCodecException e) {
             // Without the codec, return the batch start, so that the reader misses nothing.
             return Math.max(BatchDescriptor.baseOffset(buffer, at), start);

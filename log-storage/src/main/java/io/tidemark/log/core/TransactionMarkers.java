@@ -4,7 +4,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.RecordCursor;
+import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.compaction.RecordFilter.Outcome;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -21,6 +21,7 @@ import java.util.function.Predicate;
  */
 public final class TransactionMarkers {
     private static final int READ_BYTES = 64 << 10;
+    private static final int KEY_BYTES = 2 * Short.BYTES;
     private static final int ABORT = 0;
     private static final int COMMIT = 1;
 
@@ -115,12 +116,12 @@ public final class TransactionMarkers {
             return;
         }
         batch.ensureValid();
-        final RecordCursor record = batch.records();
         // Compaction leaves empty control batches. The key is a version and a type, two bytes each.
-        if (!record.next() || record.keyLength() < 2 * Short.BYTES) {
+        final byte[] key = SharedRecordStreams.firstKey(batch.buffer(), batch.index(), batch.sizeInBytes(), KEY_BYTES);
+        if (key.length < KEY_BYTES) {
             return;
         }
-        final int type = ByteBuffer.wrap(record.key()).getShort(Short.BYTES);
+        final int type = ByteBuffer.wrap(key).getShort(Short.BYTES);
         if (type == ABORT || type == COMMIT) {
             final NavigableMap<Long, Boolean> outcomes = outcomesOf(batch.producerId());
             if (!outcomes.isEmpty()) {

@@ -89,17 +89,17 @@ public final class BatchValidator {
     }
 
     /**
-     * Walks the records of a batch that {@link #checkNew} has passed: each must fit, its offset delta must be its
-     * number, the largest timestamp must be the one that the header states, and together they must fill their place.
+     * Walks the uncompressed records of a batch that {@link #checkNew} has passed: each must fit, its offset delta must
+     * be its number, the largest timestamp must be the one that the header states, and together they must fill their
+     * place.
      */
-    public static BatchDefect checkRecords(
-            DirectBuffer batch, int index, DirectBuffer records, int from, int end, RecordFields record) {
+    public static BatchDefect checkRecords(DirectBuffer batch, int index, int end, RecordFields record) {
         final int count = BatchDescriptor.recordCount(batch, index);
         final long baseTimestamp = batch.getLong(index + BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
         long maxTimestamp = BatchDescriptor.NO_TIMESTAMP;
-        int at = from;
+        int at = index + BatchDescriptor.HEADER_LENGTH;
         for (int number = 0; number < count; number++) {
-            final int next = record.read(records, at, end, number, number);
+            final int next = record.read(batch, at, end, number, number);
             if (next < 0) {
                 return RecordFields.defectOf(next);
             }

@@ -236,6 +236,18 @@ public final class RecordFields {
         return at;
     }
 
+    /** Sets the numbers of a record that is in no buffer. Its indexes are -1. */
+    public void describe(long timestampDelta, int offsetDelta, int keyLength, int valueLength) {
+        this.timestampDelta = timestampDelta;
+        this.offsetDelta = offsetDelta;
+        this.keyLength = keyLength;
+        this.valueLength = valueLength;
+        keyOffset = -1;
+        valueOffset = -1;
+        headersOffset = -1;
+        headersCount = 0;
+    }
+
     public long timestampDelta() {
         return timestampDelta;
     }
