@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
+import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.pipeline.LaneLimits;
@@ -10,6 +11,7 @@ import io.tidemark.transport.ConnectionQuota;
 import io.tidemark.transport.InboundLimits;
 import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.NettyTransport;
+import io.tidemark.transport.ReplyMemory;
 import io.tidemark.transport.RequestMemory;
 import io.tidemark.transport.TransportFactory;
 import java.security.SecureRandom;
@@ -78,7 +80,10 @@ final class SystemSeams {
         return new InboundLimits(
                 new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
                 new RequestMemory(config.requestMemoryBytes()),
-                new RequestMemory(config.requestMemoryBytes() / 4),
+                new RequestMemory(MemoryShare.BROKER_REQUESTS.of(config.memoryBytes())),
+                // Most of it can be direct memory, which requests, logs and the host need too.
+                new ReplyMemory(
+                        Math.min(MemoryShare.REPLIES.of(config.memoryBytes()), NettyTransport.directMemoryMax() / 4)),
                 new InboundLimits.Timeouts(
                         config.handshakeTimeout().toNanos(),
                         config.transferTimeout().toNanos(),

@@ -40,7 +40,6 @@ import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
-import io.tidemark.wire.WireFormatException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,9 +71,6 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private static final int COMMANDS_PER_CYCLE = 256;
     private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(5);
-
-    /** Further forwarded requests are dropped and time out, so that they cannot fill the command queue. */
-    private static final int FORWARDED_MAX = 4096;
 
     /** Far above the ids that the first release counted up from 0. */
     private static final long PRODUCER_ID_MIN = 1L << 61;
@@ -360,22 +356,25 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     }
 
     @Override
-    public void forward(int lane, long connectionId, int templateId, byte[] header) {
+    public boolean forward(int lane, long connectionId, int templateId, byte[] header) {
         long address = lanes.addressOf(lane, connectionId);
-        if (forwarded.incrementAndGet() > FORWARDED_MAX) {
-            forwarded.decrementAndGet();
+        // Brokers have room of their own, and nobody can fill the command queue.
+        if (forwarded.get() >= (ControlRequests.isFromBroker(templateId) ? 2 : 1) * FORWARDED_MAX) {
             log.requestDropped();
-            return;
+            return false;
         }
         queue.execute(() -> {
             forwarded.decrementAndGet();
-            try {
-                inService(() -> running().requests().handle(address, templateId, header))
-                        .run();
-            } catch (WireFormatException malformed) {
-                log.malformedRequest(malformed);
-            }
+            inService(() -> running().requests().handleOrClose(address, templateId, header, log::requestFailed))
+                    .run();
         });
+        forwarded.incrementAndGet();
+        return true;
+    }
+
+    @Override
+    public void laneReset(OutOfMemoryError cause) {
+        queue.execute(inService(() -> running().session().lose("a lane ran out of memory: cause=" + cause)));
     }
 
     @Override

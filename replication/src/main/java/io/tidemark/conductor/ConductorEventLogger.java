@@ -11,6 +11,7 @@ import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.OutdatedReplicaException;
 import io.tidemark.text.LogText;
+import io.tidemark.wire.WireFormatException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -157,8 +158,12 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                 LogText.escape(broken.getMessage()));
     }
 
-    void malformedRequest(RuntimeException broken) {
-        LOG.warn("Broker {} dropped a malformed request: {}", brokerId, LogText.escape(broken.getMessage()));
+    void requestFailed(Throwable cause) {
+        if (cause instanceof WireFormatException) {
+            LOG.warn("Broker {} dropped a malformed request: {}", brokerId, LogText.escape(cause.getMessage()));
+        } else {
+            LOG.error("Broker {} failed a request and keeps running", brokerId, cause);
+        }
     }
 
     void requestDropped() {

@@ -71,6 +71,9 @@ final class ControlRequests {
 
         long nextProducerId();
 
+        /** Ends the incarnation, and with it the controller term. The next one reads all state again. */
+        void registrationGone(String reason);
+
         /** Reads or changes the replication throttle, which needs no controller. */
         void throttle(AdminCommand command, Consumer<AdminReply> reply);
 
@@ -100,10 +103,38 @@ final class ControlRequests {
     private final MessageWriter writer = new MessageWriter();
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
 
+    /** Whether the current request has reached the controller or the broker's metadata. */
+    private boolean isChangingState;
+
     ControlRequests(int brokerId, TopicDefaults topicDefaults, Host host) {
         this.brokerId = brokerId;
         this.topicDefaults = topicDefaults;
         this.host = host;
+    }
+
+    static boolean isFromBroker(int templateId) {
+        return templateId == UpdateStatesRequestDecoder.TEMPLATE_ID || templateId == WitnessRequestDecoder.TEMPLATE_ID;
+    }
+
+    /**
+     * Like {@link #handle}, but a request that fails only closes its connection. If it ran out of memory in the middle
+     * of a change, the broker registers again. Any other exception in a change is a bug, and is thrown.
+     */
+    void handleOrClose(long connectionId, int templateId, byte[] message, Consumer<Throwable> onFailure) {
+        isChangingState = false;
+        try {
+            handle(connectionId, templateId, message);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            if (isChangingState && e instanceof OutOfMemoryError) {
+                host.registrationGone("a request ran out of memory: cause=" + e);
+            } else if (isChangingState && !(e instanceof WireFormatException)) {
+                throw e;
+            }
+            host.reply(connectionId, new byte[0]);
+            onFailure.accept(e);
+        } finally {
+            buffer.wrap(0, 0);
+        }
     }
 
     /** Handles a message that starts with its SBE header; throws {@link WireFormatException} if it is malformed. */
@@ -148,6 +179,7 @@ final class ControlRequests {
             return;
         }
         long waitNs = Math.min(Math.max(0, command.timeoutMs()), ADMIN_WAIT_MAX_MS) * MILLISECOND_NS;
+        isChangingState = true;
         boolean isController = host.admin(
                 change, waitNs, result -> reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId)));
         if (!isController) {
@@ -172,6 +204,7 @@ final class ControlRequests {
                     GroupReply.of(ErrorCode.NOT_COORDINATOR, "there is no coordinator yet: " + outcome));
             host.reply(connectionId, writer.copy());
         };
+        isChangingState = true;
         if (!host.admin(new CreateGroupsTopic(topicDefaults.minIsr()), 0, done)) {
             done.accept(null);
         }
@@ -211,7 +244,9 @@ final class ControlRequests {
             boolean isAll = request.full() == 1;
             try {
                 List<VersionedRecord> records = decode(request, asked);
-                host.statesFromController(controller, epoch, records, deleted(request), isAll);
+                List<UUID> deleted = deleted(request);
+                isChangingState = true;
+                host.statesFromController(controller, epoch, records, deleted, isAll);
             } catch (MetadataFormatException broken) {
                 code = ErrorCode.INVALID_REQUEST;
             }

@@ -15,6 +15,10 @@ import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * progress stage.
  *
  * <p>The high watermark is sampled before the log is read and bounds the read. An offset between the high watermark and
- * the log end is not an error; the request waits.
+ * the log end is not an error; the request waits. A read that is due while its connection is not writable waits for
+ * that connection, and reads the log only afterwards.
  */
 public final class ConsumeService {
     public static final int WAIT_MAX_MS = 60_000;
@@ -33,6 +38,7 @@ public final class ConsumeService {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final long MILLISECOND_NS = 1_000_000L;
     private static final int ANY_EPOCH = -1;
+    private static final int POOL_MAX = 8 * 1024;
 
     private final PartitionMap<ServedPartition> partitions;
     private final PartitionFaults faults;
@@ -45,6 +51,8 @@ public final class ConsumeService {
     private final ArrayList<ServedPartition> withParked = new ArrayList<>();
     private final ArrayList<ServedPartition> moved = new ArrayList<>();
     private final ArrayDeque<ParkedConsume> pool = new ArrayDeque<>();
+    private final Map<Requester, ArrayDeque<ParkedConsume>> blocked = new LinkedHashMap<>();
+    private final ArrayDeque<Requester> writable = new ArrayDeque<>();
     private int parkedCount;
     private long deadlineNs = NO_DEADLINE;
 
@@ -74,19 +82,32 @@ public final class ConsumeService {
             release(consume);
         } else if (tryReply(consume, requester, partition, waitMs == 0)) {
             release(consume);
-        } else if (parkedCount >= parkedMax) {
-            replyEmpty(consume, requester, partition, ErrorCode.BACK_PRESSURE);
-            release(consume);
         } else {
-            park(consume, requester, partition);
+            String rejection = parkedCount >= parkedMax
+                    ? "too many reads wait on this lane of the broker: max=" + parkedMax + "; retry, or raise lanes"
+                    : requester.rejectWait();
+            if (rejection == null) {
+                park(consume, partition);
+                parkedCount++;
+                requester.onParked();
+            } else {
+                encode(consume, partition, ErrorCode.BACK_PRESSURE, rejection);
+                send(requester);
+                release(consume);
+            }
         }
+    }
+
+    /** Returns whether the next {@link #serve} has reads that wait for this connection. */
+    public boolean onWritable(Requester requester) {
+        return blocked.containsKey(requester) && writable.add(requester);
     }
 
     /** Marks the partition's parked reads for the next {@link #serve}. */
     public void onHighWatermark(ServedPartition partition) {
         if (!partition.parked.isEmpty() && !partition.listedMoved) {
-            partition.listedMoved = true;
             moved.add(partition);
+            partition.listedMoved = true;
         }
     }
 
@@ -97,6 +118,9 @@ public final class ConsumeService {
     /** Completes parked reads of the partitions that changed, and returns the number of replies. */
     public int serve() {
         int replies = 0;
+        while (!writable.isEmpty()) {
+            replies += completeBlocked(writable.removeFirst());
+        }
         for (int i = 0; i < moved.size(); i++) {
             ServedPartition partition = moved.get(i);
             partition.listedMoved = false;
@@ -121,6 +145,7 @@ public final class ConsumeService {
             ServedPartition partition = withParked.get(i);
             if (partition.parked.isEmpty()) {
                 partition.listedParked = false;
+                partition.parked.trimToSize();
                 continue;
             }
             withParked.set(kept++, partition);
@@ -138,6 +163,10 @@ public final class ConsumeService {
     }
 
     public void onClosed(Requester requester) {
+        ArrayDeque<ParkedConsume> waiting = blocked.remove(requester);
+        while (waiting != null && !waiting.isEmpty()) {
+            unpark(waiting.removeFirst(), requester);
+        }
         for (int i = 0; i < withParked.size(); i++) {
             ArrayList<ParkedConsume> parked = withParked.get(i).parked;
             int kept = 0;
@@ -153,16 +182,18 @@ public final class ConsumeService {
         }
     }
 
+    /** Also restores a consistent state after another method has thrown. */
     public void failAll(ErrorCode code) {
+        for (ArrayDeque<ParkedConsume> waiting : List.copyOf(blocked.values())) {
+            while (!waiting.isEmpty()) {
+                fail(waiting.removeFirst(), code);
+            }
+        }
+        blocked.clear();
         for (int i = 0; i < withParked.size(); i++) {
             ServedPartition partition = withParked.get(i);
             for (int k = 0; k < partition.parked.size(); k++) {
-                ParkedConsume consume = partition.parked.get(k);
-                Requester requester = consume.requester;
-                if (requester != null) {
-                    replyEmpty(consume, requester, null, code);
-                    unpark(consume, requester);
-                }
+                fail(partition.parked.get(k), code);
             }
             partition.parked.clear();
             partition.listedParked = false;
@@ -173,6 +204,15 @@ public final class ConsumeService {
         withParked.clear();
         moved.clear();
         deadlineNs = NO_DEADLINE;
+        parkedCount = 0;
+    }
+
+    private void fail(ParkedConsume consume, ErrorCode code) {
+        Requester requester = consume.requester;
+        if (requester != null) {
+            replyEmpty(consume, requester, null, code);
+            unpark(consume, requester);
+        }
     }
 
     public void reject(Requester requester, long correlationId, ErrorCode code) {
@@ -185,15 +225,47 @@ public final class ConsumeService {
         return parkedCount;
     }
 
-    private void park(ParkedConsume consume, Requester requester, ServedPartition partition) {
-        partition.parked.add(consume);
-        parkedCount++;
-        requester.onParked();
-        deadlineNs = Math.min(deadlineNs, consume.deadlineNs);
+    private void park(ParkedConsume consume, ServedPartition partition) {
         if (!partition.listedParked) {
-            partition.listedParked = true;
             withParked.add(partition);
+            partition.listedParked = true;
         }
+        partition.parked.add(consume);
+        deadlineNs = Math.min(deadlineNs, consume.deadlineNs);
+    }
+
+    /** A read that has expired meanwhile and has no records is parked again, and ends with the next timer. */
+    private int completeBlocked(Requester requester) {
+        ArrayDeque<ParkedConsume> waiting = blocked.get(requester);
+        int replies = 0;
+        while (waiting != null && !waiting.isEmpty() && requester.hasRoom()) {
+            ParkedConsume consume = waiting.removeFirst();
+            ServedPartition partition = Objects.requireNonNull(consume.partition);
+            if (partitions.get(partition.id) != partition) {
+                // The log was released, and may be closed.
+                fail(consume, ErrorCode.NOT_LEADER);
+                replies++;
+            } else if (tryComplete(consume, requester, partition, false)) {
+                replies++;
+            } else {
+                park(consume, partition);
+            }
+        }
+        if (waiting != null && waiting.isEmpty()) {
+            blocked.remove(requester);
+        }
+        return replies;
+    }
+
+    private boolean tryComplete(
+            ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
+        if (requester.readmitConsume(
+                        consume.correlationId, partition.log.partition().topic())
+                && !tryReply(consume, requester, partition, expired)) {
+            return false;
+        }
+        unpark(consume, requester);
+        return true;
     }
 
     private int completeParked(ServedPartition partition, long nowNs) {
@@ -203,14 +275,13 @@ public final class ConsumeService {
         for (int i = 0; i < size; i++) {
             ParkedConsume consume = parked.get(i);
             Requester requester = consume.requester;
-            if (requester == null
-                    || !requester.readmitConsume(
-                            consume.correlationId, partition.log.partition().topic())
-                    || tryReply(consume, requester, partition, nowNs >= consume.deadlineNs)) {
-                if (requester != null) {
-                    unpark(consume, requester);
-                }
-            } else {
+            if (requester == null) {
+                continue;
+            }
+            if (!requester.hasRoom()) {
+                consume.partition = partition;
+                blocked.computeIfAbsent(requester, key -> new ArrayDeque<>()).addLast(consume);
+            } else if (!tryComplete(consume, requester, partition, nowNs >= consume.deadlineNs)) {
                 parked.set(kept++, consume);
             }
         }
@@ -228,7 +299,8 @@ public final class ConsumeService {
 
     private void release(ParkedConsume consume) {
         consume.requester = null;
-        if (pool.size() < parkedMax) {
+        consume.partition = null;
+        if (pool.size() < POOL_MAX) {
             pool.addLast(consume);
         }
     }
@@ -325,7 +397,7 @@ public final class ConsumeService {
             return true;
         }
         partition.traffic().onConsumed(recordCount(partition.log, slice), slice.length());
-        encode(consume, partition, ErrorCode.NONE);
+        encode(consume, partition, ErrorCode.NONE, "");
         requester.connection().send(writer.buffer(), 0, writer.length(), slices, 1);
         requester.onSent();
         return true;
@@ -377,12 +449,16 @@ public final class ConsumeService {
 
     private void replyEmpty(
             ParkedConsume consume, Requester requester, @Nullable ServedPartition partition, ErrorCode code) {
-        encode(consume, partition, code);
+        encode(consume, partition, code, code == ErrorCode.NONE ? "" : code.text());
+        send(requester);
+    }
+
+    private void send(Requester requester) {
         requester.connection().send(writer.buffer(), 0, writer.length());
         requester.onSent();
     }
 
-    private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code) {
+    private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code, String message) {
         PartitionLeader leader = partition == null ? null : partition.leader();
         EpochEnd common =
                 partition == null || code != ErrorCode.RECORDS_LOST ? null : findDivergence(consume, partition);
@@ -394,6 +470,6 @@ public final class ConsumeService {
                 .logStartOffset(partition == null ? -1 : partition.log.logStartOffset())
                 .lostFrom(common == null ? -1 : common.endOffset())
                 .lostAfterEpoch(common == null ? Log.NO_EPOCH : common.epoch())
-                .message(code == ErrorCode.NONE ? "" : code.text());
+                .message(message);
     }
 }

@@ -164,8 +164,8 @@ final class LeaderConnection implements ConnectionHandler {
     /** Queues the partition for the next request. */
     void enqueue(FollowedPartition partition) {
         if (!partition.fetchQueued) {
-            partition.fetchQueued = true;
             queued.addLast(partition);
+            partition.fetchQueued = true;
         }
     }
 

@@ -8,6 +8,10 @@ final class ParkedConsume {
     @Nullable
     Requester requester;
 
+    /** Set while the read waits for its connection instead of this partition. */
+    @Nullable
+    ServedPartition partition;
+
     long correlationId;
     /** The expected leader epoch, or -1 for any. */
     int leaderEpoch;

@@ -1,11 +1,22 @@
 package io.tidemark.fetch;
 
 import io.tidemark.transport.Connection;
+import org.jspecify.annotations.Nullable;
 
 /** The source of a request that can be parked. */
 public interface Requester {
     /** Returns the connection to reply on, which may already be closed. */
     Connection connection();
+
+    /** Returns null if another request may wait. Otherwise counts a rejection and returns its message. */
+    default @Nullable String rejectWait() {
+        return null;
+    }
+
+    /** Returns false if replies should wait until the connection is reported as writable. */
+    default boolean hasRoom() {
+        return true;
+    }
 
     void onParked();
 

@@ -20,15 +20,18 @@ final class CompletionStage {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final long LEASE_RETRY_NS = 50_000_000L;
 
+    /** The slots that queues may keep after they have grown, about 0.9 MiB. */
+    private static final int GROWN_SLOTS_KEPT_MAX = 16 * 1024;
+
     private final Long2ObjectHashMap<InboundConnection> connections;
     private final LeaseRule lease;
     private final LaneCounters counters;
     private final NanoClock clock;
     private final int pendingMax;
     private final MessageWriter writer = new MessageWriter();
-    private final UnsafeBuffer forwarded = new UnsafeBuffer(new byte[0]);
     private final ArrayList<LanePartition> withPending = new ArrayList<>();
     private int pendingCount;
+    private int grownSlots;
     private long deadlineNs = NO_DEADLINE;
     private long leaseRetryNs = NO_DEADLINE;
 
@@ -161,14 +164,14 @@ final class CompletionStage {
             acknowledge(source, event.correlationId, event.baseOffset, event.nextOffset, event.appendTimeMs);
             return;
         }
-        partition.pending.add(source, event);
+        if (!partition.listedPending) {
+            withPending.add(partition);
+            partition.listedPending = true;
+        }
+        grownSlots += partition.pending.add(source, event);
         pendingCount++;
         source.onParked();
         deadlineNs = Math.min(deadlineNs, event.deadlineNs);
-        if (!partition.listedPending) {
-            partition.listedPending = true;
-            withPending.add(partition);
-        }
     }
 
     /** Returns whether the batch is committed and no earlier one is pending. The append stage checked the lease. */
@@ -196,6 +199,9 @@ final class CompletionStage {
             pendingCount--;
             source.onUnparked();
             acknowledge(source, correlationId, baseOffset, nextOffset, appendTimeMs);
+        }
+        if (grownSlots > GROWN_SLOTS_KEPT_MAX) {
+            grownSlots -= pending.shrinkIfEmpty();
         }
     }
 
@@ -232,6 +238,7 @@ final class CompletionStage {
             source.onUnparked();
             replyProduce(source, correlationId, code, -1, -1, null);
         }
+        grownSlots -= pending.shrinkIfEmpty();
     }
 
     private void expire(long nowNs) {
@@ -254,6 +261,7 @@ final class CompletionStage {
                 }
             }
             if (pending.size() == 0) {
+                grownSlots -= pending.shrinkIfEmpty();
                 partition.listedPending = false;
             } else {
                 withPending.set(kept++, partition);
@@ -286,10 +294,14 @@ final class CompletionStage {
     private void onReply(ReplicationEvent event) {
         InboundConnection target = connections.get(event.connectionId);
         byte[] bytes = event.bytes;
-        if (target != null && bytes != null) {
-            forwarded.wrap(bytes);
-            target.onUnparked();
-            target.send(forwarded, 0, bytes.length);
+        if (target == null || bytes == null) {
+            return;
+        }
+        target.forwarded().onReply();
+        if (bytes.length == 0) {
+            target.closeAfterReply();
+        } else {
+            target.send(new UnsafeBuffer(bytes), 0, bytes.length);
         }
     }
 

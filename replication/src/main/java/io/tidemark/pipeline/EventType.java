@@ -44,5 +44,10 @@ enum EventType {
     /** This broker is no longer a replica of a partition, from the conductor. */
     RELEASE,
     /** The conductor's reply to a forwarded request. */
-    REPLY
+    REPLY;
+
+    /** Returns whether the event appends to a log or truncates it. */
+    boolean changesLog() {
+        return this == PRODUCE || this == REPLICA_DATA || this == REPLICA_DIVERGED || this == REPLICA_RESTART;
+    }
 }

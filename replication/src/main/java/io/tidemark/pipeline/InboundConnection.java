@@ -9,6 +9,7 @@ import io.tidemark.security.internal.ScramServer;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.ReplyMemory;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.ReplyCodes;
 import io.tidemark.wire.Role;
@@ -27,8 +28,13 @@ import org.slf4j.LoggerFactory;
 final class InboundConnection implements ConnectionHandler, Requester, Pausable {
     private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
 
+    /** The estimate for a parked read or a produce request that waits for replication. */
+    private static final int PENDING_BYTES = 128;
+
     private final Lane lane;
     private final Connection connection;
+    private final ReplyMemory.Account memory;
+    private final ForwardedRequests forwarded;
     private final int pendingMax;
     private Principal principal = Principal.ANONYMOUS;
     private @Nullable ScramServer login;
@@ -44,10 +50,16 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     private boolean flushQueued;
     private boolean closed;
 
-    InboundConnection(Lane lane, Connection connection, int pendingMax) {
+    InboundConnection(Lane lane, Connection connection, int pendingMax, ForwardedRequests.Quota quota) {
         this.lane = lane;
         this.connection = connection;
+        this.memory = connection.memory();
+        this.forwarded = new ForwardedRequests(this, memory, quota);
         this.pendingMax = pendingMax;
+    }
+
+    ForwardedRequests forwarded() {
+        return forwarded;
     }
 
     @Override
@@ -174,7 +186,18 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     }
 
     @Override
+    public @Nullable String rejectWait() {
+        return memory.isOverShare() ? memory.reject() : null;
+    }
+
+    @Override
     public void onParked() {
+        onParked(0);
+    }
+
+    /** Counts a waiting request that holds these further bytes until {@link #onUnparked(long)}. */
+    void onParked(long bytes) {
+        memory.add(PENDING_BYTES + bytes);
         pending++;
         if (pending >= pendingMax && reading) {
             setReading(false);
@@ -183,6 +206,11 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
 
     @Override
     public void onUnparked() {
+        onUnparked(0);
+    }
+
+    void onUnparked(long bytes) {
+        memory.add(-PENDING_BYTES - bytes);
         pending--;
         if (!reading) {
             resume();
@@ -209,20 +237,37 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     @Override
     public void onSent() {
         if (!flushQueued) {
-            flushQueued = true;
             lane.flushLater(this);
+            flushQueued = true;
+        }
+        if (!connection.isWritable()) {
+            flushNow();
         }
     }
 
-    /** Flushes, and pauses reading if the peer is not consuming replies. */
+    @Override
+    public boolean hasRoom() {
+        return connection.isWritable() || flushNow();
+    }
+
     void flush() {
         flushQueued = false;
-        if (!closed) {
-            connection.flush();
-            if (reading && !connection.isWritable()) {
-                setReading(false);
-            }
+        if (flushNow() && !reading) {
+            resume();
         }
+    }
+
+    /** Pauses reading, even in the middle of a read, and returns false if the peer is not consuming replies. */
+    private boolean flushNow() {
+        if (closed) {
+            return false;
+        }
+        connection.flush();
+        boolean isWritable = connection.isWritable();
+        if (reading && !isWritable) {
+            setReading(false);
+        }
+        return isWritable;
     }
 
     void closeAfterReply() {
@@ -249,6 +294,7 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
 
     @Override
     public void onWritable(Connection from) {
+        lane.onWritable(this);
         if (!reading) {
             resume();
         }
@@ -257,6 +303,7 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
     @Override
     public void onClosed(Connection from, @Nullable Throwable cause) {
         closed = true;
+        forwarded.onClosed();
         lane.onInboundClosed(this);
     }
 

@@ -4,10 +4,8 @@ import com.lmax.disruptor.EventPoller;
 import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
-import io.tidemark.fetch.FollowedPartition;
 import io.tidemark.fetch.FollowerFetcher;
 import io.tidemark.fetch.PartitionMap;
-import io.tidemark.fetch.ReplicaSink;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.Connection;
@@ -18,7 +16,6 @@ import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
-import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -36,10 +33,11 @@ import org.slf4j.LoggerFactory;
  * sees a role change at the same position in the order of events.
  *
  * <p><b>Failures.</b> A log failure fences only its partition. A mapped-memory fault fences every log used in the
- * current batch of work. Any other exception fences the lane permanently: pending and later requests fail with
- * INTERNAL, and the conductor is notified.
+ * current batch of work. A request that fails before it has changed anything ends alone. Any other failed allocation
+ * restarts the lane ({@link LaneRestart}). Any other exception is a bug and fences the lane permanently: pending and
+ * later requests fail with INTERNAL, and the conductor is notified.
  */
-final class Lane implements ReplicaSink {
+final class Lane {
     private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
     /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
@@ -48,6 +46,8 @@ final class Lane implements ReplicaSink {
     private static final long PARK_MAX_NS = 3_600_000_000_000L;
     /** The interval between checks for idle producers. */
     private static final long HOUR_NS = PARK_MAX_NS;
+
+    private static final long RESET_RETRY_NS = 50_000_000L;
 
     private enum Stage {
         APPEND,
@@ -64,7 +64,10 @@ final class Lane implements ReplicaSink {
     private final ArrayList<InboundConnection> toFlush = new ArrayList<>();
     private final LaneFaults faults;
     private final FullLogs fullLogs;
-    private final LocalAcceptor<InboundConnection> localClients = new LocalAcceptor<>(this::accept);
+    private final LaneRestart restart;
+    private final RequestFailures requestFailures;
+    private final ForwardedRequests.Quota forwarded;
+    private final LocalAcceptor<InboundConnection> localClients;
     private final AppendStage append;
     private final ProgressStage progress;
     private final CompletionStage completion;
@@ -91,9 +94,13 @@ final class Lane implements ReplicaSink {
         this.ring = ring;
         this.transport = transport;
         LaneConfig config = context.config();
+        restart = new LaneRestart(faults, context.conductor());
+        requestFailures = new RequestFailures(config.brokerId());
+        forwarded = new ForwardedRequests.Quota(context.handoff().lanes());
+        localClients = new LocalAcceptor<>(this::accept, transport.unwrap().replyMemory());
         fetches = new FetchService(served, faults, context.counters().fetchReplies(), context.throttle());
         consumes = new ConsumeService(served, faults, config.limits().parkedConsumesMax());
-        fetcher = new FollowerFetcher(config.fetch(), transport, this);
+        fetcher = new FollowerFetcher(config.fetch(), transport, new ReplicaEvents(this, context, ring, socketRing));
         append = new AppendStage(partitions, served, context, faults, fullLogs);
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
@@ -112,7 +119,7 @@ final class Lane implements ReplicaSink {
     }
 
     private InboundConnection accept(Connection connection) {
-        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax());
+        return new InboundConnection(this, connection, context.config().limits().pendingPerConnectionMax(), forwarded);
     }
 
     /** Runs one duty cycle (sockets, ring, timers) and returns the work count. */
@@ -120,9 +127,13 @@ final class Lane implements ReplicaSink {
         ring.moved();
         timeIsStale = true;
         int work = guardedPoll();
-        work += pollRing();
-        work += localClients.removeClosed();
-        work += onTime();
+        try {
+            work += pollRing();
+            work += localClients.removeClosed();
+            work += onTime();
+        } catch (OutOfMemoryError e) {
+            restart.begin(e);
+        }
         faults.forgetTouched();
         return work;
     }
@@ -172,7 +183,7 @@ final class Lane implements ReplicaSink {
             while (polled && ringHandled < context.config().limits().ringBatchMax()) {
                 polled = ring.stages().poll(onAppend, onProgress, onCompletion);
             }
-        } catch (Exception e) {
+        } catch (Exception | OutOfMemoryError e) {
             onFailure(e);
         }
         if (ringHandled > 0) {
@@ -189,19 +200,7 @@ final class Lane implements ReplicaSink {
         stage(Stage.APPEND, event);
         return ++ringHandled < context.config().limits().ringBatchMax()
                 && !endOfBatch
-                && canBatch(request, ring.get(sequence + 1).localRequest);
-    }
-
-    /**
-     * A batch has only control events or only produce requests: the progress stage reads the log end when a role
-     * changes, so no append may run ahead of that. Other requests share their decoders and pass one at a time.
-     */
-    private static boolean canBatch(@Nullable LocalMessage request, @Nullable LocalMessage next) {
-        if (request == null || next == null) {
-            return request == null && next == null;
-        }
-        return request.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID
-                && next.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID;
+                && RequestDispatcher.canBatch(request, ring.get(sequence + 1).localRequest);
     }
 
     private void decodeLocal(LocalMessage request, ReplicationEvent event) {
@@ -234,6 +233,10 @@ final class Lane implements ReplicaSink {
     }
 
     private int onTime() {
+        if (restart.isUnfinished() && fenceCause == null) {
+            onBatchEnd();
+            return 0;
+        }
         long deadlineNs = deadlineNs();
         if (deadlineNs == Long.MAX_VALUE || nowNs() < deadlineNs) {
             return 0;
@@ -262,12 +265,14 @@ final class Lane implements ReplicaSink {
         if (fenceCause != null) {
             return Long.MAX_VALUE;
         }
+        if (restart.isUnfinished()) {
+            return freshNowNs() + RESET_RETRY_NS;
+        }
         long stagesNs = Math.min(Math.min(progress.deadlineNs(), completion.deadlineNs()), groups.deadlineNs());
         return Math.min(Math.min(stagesNs, fetcher.deadlineNs()), Math.min(fullLogs.deadlineNs(), nextHourNs));
     }
 
-    @Override
-    public long nowNs() {
+    long nowNs() {
         if (timeIsStale) {
             timeIsStale = false;
             nowNs = context.clock().nanoTime();
@@ -280,10 +285,10 @@ final class Lane implements ReplicaSink {
         return nowNs();
     }
 
-    private void runSocketEvent() {
+    void runSocketEvent() {
         try {
             socketRing.publishAndDrain();
-        } catch (Exception e) {
+        } catch (Exception | OutOfMemoryError e) {
             onFailure(e);
         }
     }
@@ -312,9 +317,10 @@ final class Lane implements ReplicaSink {
             }
             return;
         }
+        restart.beforeStage(event);
         try {
             switch (stage) {
-                case APPEND -> append.onEvent(event);
+                case APPEND -> runAppend(event);
                 case PROGRESS -> runProgress(event);
                 case COMPLETION -> completion.onEvent(event);
             }
@@ -325,8 +331,37 @@ final class Lane implements ReplicaSink {
                 reject(event);
             }
         } catch (Throwable e) {
+            onStageFailure(stage, event, e);
+        }
+    }
+
+    private void runAppend(ReplicationEvent event) {
+        LanePartition target = event.type == EventType.PRODUCE && event.source != null ? event.partition : null;
+        long endOffset = target == null ? -1 : target.log.logEndOffset();
+        try {
+            append.onEvent(event);
+            restart.afterAppend(event);
+        } catch (OutOfMemoryError | StackOverflowError | LinkageError e) {
+            if (target != null && target.log.logEndOffset() == endOffset) {
+                requestFailures.reject(event, e);
+            } else if (e instanceof OutOfMemoryError memory) {
+                restart.beginInAppend(event, memory);
+            } else {
+                throw e;
+            }
+        }
+    }
+
+    private void onStageFailure(Stage stage, ReplicationEvent event, Throwable cause) {
+        InboundConnection source = event.source;
+        if (source != null && (event.type == EventType.CONSUME || event.type == EventType.OFFSETS)) {
+            event.type = EventType.NONE;
+            requestFailures.close(source, cause);
+        } else if (cause instanceof OutOfMemoryError memory && stage != Stage.APPEND) {
+            restart.begin(memory);
+        } else {
             event.fail(ErrorCode.INTERNAL, null);
-            fence(e);
+            fence(cause);
             if (stage == Stage.COMPLETION) {
                 reject(event);
             }
@@ -366,10 +401,33 @@ final class Lane implements ReplicaSink {
         }
     }
 
-    @Override
-    public void onBatchEnd() {
+    void onBatchEnd() {
+        try {
+            if (restart.isResetDue() && fenceCause == null) {
+                reset();
+            }
+            completeBatch();
+            restart.finish();
+            flushAll();
+        } catch (OutOfMemoryError e) {
+            restart.begin(e);
+        }
+    }
+
+    private void reset() {
+        // Replies may be missing, and clients retry at once on a new connection.
+        new ArrayList<>(connections.values()).forEach(InboundConnection::closeAfterReply);
+        consumes.failAll(ErrorCode.COORDINATION_LOST);
+        restart.beginReset();
+        ReplicationEvent event = socketRing.nextSlot();
+        event.type = EventType.FENCE;
+        runSocketEvent();
+        event.clear();
+    }
+
+    private void completeBatch() {
         for (int round = 0; round < FAULT_ROUNDS_MAX; round++) {
-            if (fenceCause == null) {
+            if (fenceCause == null && !restart.isResetDue()) {
                 try {
                     groups.handleQueued();
                     progress.onBatchEnd(nowNs());
@@ -395,6 +453,9 @@ final class Lane implements ReplicaSink {
                 faultEvent.clear();
             }
         }
+    }
+
+    private void flushAll() {
         for (int i = 0; i < toFlush.size(); i++) {
             toFlush.get(i).flush();
         }
@@ -404,6 +465,13 @@ final class Lane implements ReplicaSink {
     /** Schedules a flush at the end of the batch. */
     void flushLater(InboundConnection connection) {
         toFlush.add(connection);
+    }
+
+    /** Completes the reads that have waited for this socket. */
+    void onWritable(InboundConnection connection) {
+        if (consumes.onWritable(connection)) {
+            onBatchEnd();
+        }
     }
 
     boolean hasRoomForPending() {
@@ -442,16 +510,22 @@ final class Lane implements ReplicaSink {
             dispatcher.onFrame(connection, frame, event);
         } catch (WireFormatException e) {
             throw e;
-        } catch (Throwable e) {
+        } catch (InternalError e) {
             onFailure(e);
             connection.closeAfterReply();
+        } catch (Throwable e) {
+            event.type = EventType.NONE;
+            event.source = null;
+            requestFailures.close(connection, e);
         }
     }
 
     void onInboundClosed(InboundConnection connection) {
         connections.remove(connection.connection().id());
         context.counters().metrics().connections(connections.size());
-        consumes.onClosed(connection);
+        if (connection.hasPendingRequests() && !restart.isResetDue()) {
+            consumes.onClosed(connection);
+        }
         FetchSession session = connection.session();
         if (session != null) {
             fetches.close(session);
@@ -462,95 +536,11 @@ final class Lane implements ReplicaSink {
         }
     }
 
-    @Override
-    public boolean onData(
-            FollowedPartition partition,
-            DirectBuffer buffer,
-            int index,
-            int length,
-            long highWatermark,
-            long logStartOffset) {
-        ReplicationEvent event = replicaSlot(EventType.REPLICA_DATA, partition);
-        event.buffer = buffer;
-        event.index = index;
-        event.length = length;
-        event.highWatermark = highWatermark;
-        event.logStartOffset = logStartOffset;
-        return runReplica(event);
-    }
-
-    @Override
-    public boolean onDiverged(FollowedPartition partition, int epoch, long endOffset) {
-        ReplicationEvent event = replicaSlot(EventType.REPLICA_DIVERGED, partition);
-        event.divergingEpoch = epoch;
-        event.divergingEndOffset = endOffset;
-        return runReplica(event);
-    }
-
-    @Override
-    public boolean onOutOfRange(FollowedPartition partition, long leaderLogStartOffset) {
-        ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
-        event.logStartOffset = leaderLogStartOffset;
-        return runReplica(event);
-    }
-
-    @Override
-    public void onOffsetUpdate(FollowedPartition partition, long highWatermark, long logStartOffset) {
-        ReplicationEvent event = replicaSlot(EventType.REPLICA_OFFSETS, partition);
-        event.highWatermark = highWatermark;
-        event.logStartOffset = logStartOffset;
-        runReplica(event);
-    }
-
-    private ReplicationEvent replicaSlot(EventType type, FollowedPartition partition) {
-        ReplicationEvent event = socketRing.nextSlot();
-        event.type = type;
-        event.partition = (LanePartition) partition.owner();
-        return event;
-    }
-
-    private boolean runReplica(ReplicationEvent event) {
-        runSocketEvent();
-        boolean ok = event.code == ErrorCode.NONE && fenceCause == null;
-        LanePartition partition = event.partition;
-        if (partition != null && event.code == ErrorCode.CORRUPT_BATCH) {
-            logCorruptReply(partition, event.message);
-        }
-        event.clear();
-        return ok;
-    }
-
-    /** Logs only when the count doubles, because the fetch is retried ten times a second. */
-    private static void logCorruptReply(LanePartition partition, @Nullable String message) {
-        if (Integer.bitCount(++partition.corruptReplies) == 1) {
-            LOG.warn(
-                    "Retrying the fetch of {}: the leader sent an invalid batch: times={}, {}",
-                    partition.log.partition(),
-                    partition.corruptReplies,
-                    LogText.escape(message));
-        }
-    }
-
-    @Override
-    public void onLeaderLost(int broker, long incarnation) {
-        if (!ring.isStopped()) {
-            context.conductor().connectionLost(broker, incarnation);
-        }
-    }
-
-    @Override
-    public void onRejected(int broker, String text) {
-        LOG.warn(
-                "Leader {} rejected the fetch connection of broker {}: {}",
-                broker,
-                context.config().brokerId(),
-                LogText.escape(text));
-    }
-
-    @Override
-    public void onFailure(Throwable cause) {
+    void onFailure(Throwable cause) {
         if (cause instanceof InternalError memory) {
             onMemoryError(memory);
+        } else if (cause instanceof OutOfMemoryError memory) {
+            restart.begin(memory);
         } else {
             fence(cause);
         }
@@ -603,14 +593,11 @@ final class Lane implements ReplicaSink {
     /** Fails pending requests with BROKER_CLOSING and closes the transport. */
     void close() {
         context.handoff().close(context.config().lane());
-        if (fenceCause == null) {
+        if (fenceCause == null && !restart.isResetDue()) {
             guard(append::onClose);
         }
         failEverything(ErrorCode.BROKER_CLOSING);
-        for (int i = 0; i < toFlush.size(); i++) {
-            toFlush.get(i).flush();
-        }
-        toFlush.clear();
+        flushAll();
         guard(localClients::close);
         transport.close();
     }

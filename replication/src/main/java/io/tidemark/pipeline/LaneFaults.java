@@ -63,13 +63,15 @@ final class LaneFaults implements PartitionFaults {
     /** Records that a log's mapped memory is about to be accessed. */
     void touch(LanePartition partition) {
         if (!partition.touched) {
-            partition.touched = true;
             touched.add(partition);
+            partition.touched = true;
         }
     }
 
     void fail(LanePartition partition, Throwable cause) {
         if (!partition.failed && !failed.contains(partition)) {
+            // A failed allocation must not leave the lists out of step.
+            causes.ensureCapacity(causes.size() + 1);
             failed.add(partition);
             causes.add(cause);
         }

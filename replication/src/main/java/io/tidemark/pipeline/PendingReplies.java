@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's produce requests that wait for the high watermark, ordered by end offset. A ring buffer of primitives
- * that grows and never shrinks. Owned by the completion stage.
+ * A partition's produce requests that wait for the high watermark, ordered by end offset. A ring buffer of primitives.
+ * Owned by the completion stage.
  */
 final class PendingReplies {
     private static final int CAPACITY_MIN = 16;
@@ -24,9 +24,15 @@ final class PendingReplies {
         return size;
     }
 
-    /** Inserts in order. Only a retry of a pending batch is inserted before the tail. */
-    void add(InboundConnection source, ReplicationEvent request) {
+    /**
+     * Inserts in order. Only a retry of a pending batch is inserted before the tail.
+     *
+     * @return the slots by which a full queue grew
+     */
+    int add(InboundConnection source, ReplicationEvent request) {
+        int grownSlots = 0;
         if (size == sources.length) {
+            grownSlots = size;
             grow();
         }
         int index = size;
@@ -43,6 +49,19 @@ final class PendingReplies {
         receivedTimesNs[slot] = request.receivedNs;
         appendTimesMs[slot] = request.appendTimeMs;
         size++;
+        return grownSlots;
+    }
+
+    /** Frees the slots that {@link #add} has reported, and returns their number. */
+    int shrinkIfEmpty() {
+        int grownSlots = sources.length - CAPACITY_MIN;
+        if (size > 0 || grownSlots <= 0) {
+            return 0;
+        }
+        head = 0;
+        sources = Arrays.copyOf(sources, CAPACITY_MIN);
+        resizeValues(CAPACITY_MIN);
+        return grownSlots;
     }
 
     /** The queue must not be empty. */
@@ -113,17 +132,22 @@ final class PendingReplies {
     private void grow() {
         int oldCapacity = sources.length;
         int capacity = Math.max(CAPACITY_MIN, oldCapacity * 2);
+        // The sources define the capacity, so a failed allocation leaves the queue usable.
+        resizeValues(capacity);
         sources = Arrays.copyOf(sources, capacity);
+        // The ring was full: move the wrapped entries behind the end of the old arrays.
+        for (int i = 0; i < head; i++) {
+            copy(i, oldCapacity + i);
+            sources[i] = null;
+        }
+    }
+
+    private void resizeValues(int capacity) {
         correlationIds = Arrays.copyOf(correlationIds, capacity);
         baseOffsets = Arrays.copyOf(baseOffsets, capacity);
         nextOffsets = Arrays.copyOf(nextOffsets, capacity);
         deadlinesNs = Arrays.copyOf(deadlinesNs, capacity);
         receivedTimesNs = Arrays.copyOf(receivedTimesNs, capacity);
         appendTimesMs = Arrays.copyOf(appendTimesMs, capacity);
-        // The ring was full: move the wrapped entries behind the end of the old arrays.
-        for (int i = 0; i < head; i++) {
-            copy(i, oldCapacity + i);
-            sources[i] = null;
-        }
     }
 }

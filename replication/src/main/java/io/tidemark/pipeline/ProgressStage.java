@@ -263,9 +263,9 @@ final class ProgressStage {
             PartitionLeader leader = new PartitionLeader(
                     partition.id, state.leader(), context.config().lag(), new Decisions(partition));
             leader.onBrokers(List.copyOf(lastSeen.values()), nowNs);
-            partition.leader = leader;
             partition.leadingIndex = leading.size();
             leading.add(partition);
+            partition.leader = leader;
             leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.highWatermark, nowNs);
             // A state can be older than the departure of an ISR member. The leader must see that departure too.
             leader.onBrokers(running, nowNs);
@@ -328,8 +328,8 @@ final class ProgressStage {
             leader.onFlushed(flushedOffset);
         }
         if (!partition.flushQueued && (flushedOffset < partition.log.logEndOffset() || partition.followed.isHeld())) {
-            partition.flushQueued = true;
             syncs.add(partition);
+            partition.flushQueued = true;
         }
     }
 
@@ -427,8 +427,8 @@ final class ProgressStage {
 
     private void markChanged(LanePartition partition) {
         if (!partition.gaugeQueued) {
-            partition.gaugeQueued = true;
             changed.add(partition);
+            partition.gaugeQueued = true;
         }
     }
 
@@ -456,8 +456,8 @@ final class ProgressStage {
             consumes.onHighWatermark(partition.served);
             markChanged(partition);
             if (!partition.advancedQueued) {
-                partition.advancedQueued = true;
                 advanced.add(partition);
+                partition.advancedQueued = true;
             }
         }
     }

@@ -8,7 +8,9 @@ import io.tidemark.partition.Replica;
 import io.tidemark.security.Principal;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.Caller;
+import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
@@ -44,6 +46,7 @@ final class RequestDispatcher {
     static final int PRODUCE_WAIT_MAX_MS = 300_000;
 
     private static final long MILLISECOND_NS = 1_000_000L;
+    private static final int WRITER_BYTES_KEPT_MAX = 256 * 1024;
 
     private final Lane lane;
     private final LaneContext context;
@@ -54,6 +57,7 @@ final class RequestDispatcher {
 
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
+    private MessageWriter metadataWriter = new MessageWriter();
     private @Nullable Replica self;
     private String clusterId = "";
 
@@ -79,6 +83,18 @@ final class RequestDispatcher {
     /** Accepts only client handshakes until the next registration. */
     void onFence() {
         self = null;
+    }
+
+    /**
+     * A batch has only control events or only produce requests: the progress stage reads the log end when a role
+     * changes, so no append may run ahead of that. Other requests share their decoders and pass one at a time.
+     */
+    static boolean canBatch(@Nullable LocalMessage request, @Nullable LocalMessage next) {
+        if (request == null || next == null) {
+            return request == null && next == null;
+        }
+        return request.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID
+                && next.frame().templateId() == ProduceRequestDecoder.TEMPLATE_ID;
     }
 
     /** Decodes a request into an empty event, or handles it here and leaves the event empty. */
@@ -288,6 +304,12 @@ final class RequestDispatcher {
         } else if (source.isOverfull() || (event.acks == AppendStage.ACKS_ALL && !lane.hasRoomForPending())) {
             LaneCounters.add(context.counters().backPressure(), 1);
             event.fail(ErrorCode.BACK_PRESSURE, null);
+        } else if (event.acks == AppendStage.ACKS_ALL) {
+            String rejection = source.rejectWait();
+            if (rejection != null) {
+                LaneCounters.add(context.counters().backPressure(), 1);
+                event.fail(ErrorCode.BACK_PRESSURE, rejection);
+            }
         }
     }
 
@@ -379,8 +401,14 @@ final class RequestDispatcher {
         MetadataRequestDecoder request =
                 reader.metadataRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         ClusterImage image = context.image().get();
-        MetadataReplies.encode(writer, request, image, source.caller());
-        source.send(writer.buffer(), 0, writer.length());
+        try {
+            MetadataReplies.encode(metadataWriter, request, image, source.caller());
+            source.send(metadataWriter.buffer(), 0, metadataWriter.length());
+        } finally {
+            if (metadataWriter.buffer().capacity() > WRITER_BYTES_KEPT_MAX) {
+                metadataWriter = new MessageWriter();
+            }
+        }
     }
 
     private void forward(InboundConnection source, Frame frame, int template) {
@@ -389,8 +417,12 @@ final class RequestDispatcher {
         }
         byte[] header = new byte[frame.headerLength()];
         frame.buffer().getBytes(frame.headerIndex(), header);
-        source.onParked();
-        ConductorProxy conductor = context.conductor();
-        conductor.forward(context.config().lane(), source.connection().id(), template, header);
+        if (context.conductor()
+                .forward(context.config().lane(), source.connection().id(), template, header)) {
+            source.forwarded().onForwarded(header.length);
+        } else {
+            source.connection().report(ConnectionProblem.TOO_MANY_FORWARDED, "");
+            source.closeAfterReply();
+        }
     }
 }

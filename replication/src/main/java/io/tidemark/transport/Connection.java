@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Frames are buffered until {@link #flush()}. Sending on a connection that is not open only releases the payload's
  * leases. A header range covers the SBE message header and the message. For a frame above the transport's size limit,
- * the send methods throw {@link TransportException} and send nothing.
+ * the send methods throw {@link TransportException} and send nothing. If they run out of memory, they close the
+ * connection.
  */
 public interface Connection {
     /** Returns a positive id that is unique within the transport. */
@@ -36,7 +37,8 @@ public interface Connection {
     boolean isOpen();
 
     /**
-     * Returns whether the unwritten data is below the high-water mark. If not, senders should wait for {@link
+     * Returns whether the unwritten data is below the high-water mark, which is lower while a broker is short of
+     * memory. If it is still above after a {@link #flush()}, senders should wait for {@link
      * ConnectionHandler#onWritable}; further frames are buffered in memory.
      */
     boolean isWritable();
@@ -71,6 +73,11 @@ public interface Connection {
 
     /** Reports a problem with an accepted connection to the broker's log. The details follow the peer's address. */
     default void report(ConnectionProblem problem, String details) {}
+
+    /** Returns the account for the requests and replies that wait on this connection. Callers keep it. */
+    default ReplyMemory.Account memory() {
+        return new ReplyMemory.Account();
+    }
 
     /** Writes the buffered frames to the socket. */
     void flush();

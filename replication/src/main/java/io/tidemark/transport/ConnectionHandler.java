@@ -18,13 +18,16 @@ public interface ConnectionHandler {
     /** Called after the last frame of a network read. Flush buffered replies here. */
     void onReadComplete(Connection connection);
 
-    /** Called when {@link Connection#isWritable()} changes. */
+    /** Called when {@link Connection#isWritable()} may have changed. */
     void onWritable(Connection connection);
 
     /** Returns whether the peer is waiting for a reply, in which case the idle timeout does not apply. */
     default boolean hasPendingRequests() {
         return false;
     }
+
+    /** Frees the replies at once, when the connection was closed to make room. {@link #onClosed} follows. */
+    default void onEvicted() {}
 
     /**
      * Called last and exactly once, when the connection closes or fails to open.

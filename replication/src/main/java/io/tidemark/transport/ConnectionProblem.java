@@ -20,8 +20,9 @@ public enum ConnectionProblem {
     AUTO_CREATION_FAILED("cannot create a topic for a Kafka client; check the broker's topic defaults"),
     NO_KAFKA_PORT("Kafka clients cannot reach a partition leader; set kafka.port on every broker"),
     REQUEST_FAILED("closed a connection after an unexpected error"),
-    MEMORY_EXCEEDED(
-            "closed the connection with the largest pending replies; consider raising queued.max.request.bytes"),
+    MEMORY_EXCEEDED("closed the connection with the largest pending replies; consider raising memory.bytes"),
+    OUT_OF_MEMORY("closed a connection after a failed allocation; lower memory.bytes, or give the JVM more memory"),
+    TOO_MANY_FORWARDED("closed a connection, because too many administrative requests wait"),
     REQUEST_TIMEOUT("closed a connection that did not finish sending a request"),
     MEMORY_TIMEOUT("closed a connection that waited too long for memory; consider raising queued.max.request.bytes"),
     REPLY_TIMEOUT("closed a connection that did not read a reply within socket.transfer.timeout.ms");

@@ -9,6 +9,7 @@ public final class ConnectionQuota {
     private final int perAddressMax;
     private final Map<String, Integer> byAddress = new HashMap<>();
     private int count;
+    private long rejections;
 
     public ConnectionQuota(int max, int perAddressMax) {
         this.max = max;
@@ -18,6 +19,7 @@ public final class ConnectionQuota {
     /** Counts a connection, or returns false if that would exceed a limit. */
     public synchronized boolean tryAcquire(String address) {
         if (count >= max || byAddress.getOrDefault(address, 0) >= perAddressMax) {
+            rejections++;
             return false;
         }
         count++;
@@ -31,7 +33,15 @@ public final class ConnectionQuota {
         byAddress.computeIfPresent(address, (key, held) -> held == 1 ? null : held - 1);
     }
 
-    int max() {
+    public synchronized int count() {
+        return count;
+    }
+
+    public synchronized long rejections() {
+        return rejections;
+    }
+
+    public int max() {
         return max;
     }
 

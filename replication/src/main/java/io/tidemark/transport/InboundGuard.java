@@ -44,6 +44,8 @@ final class InboundGuard {
                 return false;
             }
             clientAddress = address;
+        } else {
+            connection.memory().leave();
         }
         account = new MemoryAccount(isBroker ? limits.brokerMemory() : limits.clientMemory(), onMemoryGranted);
         owner.onAdmitted(this);
@@ -118,6 +120,13 @@ final class InboundGuard {
         idleNs = writing || receiving || connection.isWaitingForHandler() ? 0 : idleNs + intervalNs;
     }
 
+    void evict() {
+        if (connection.isOpen()) {
+            report(ConnectionProblem.MEMORY_EXCEEDED, ", " + limits.replyMemory());
+        }
+        connection.closeAndFree();
+    }
+
     void close(ConnectionProblem problem) {
         report(problem, "");
         connection.close();
@@ -131,7 +140,9 @@ final class InboundGuard {
         if (clientAddress != null) {
             limits.clients().release(clientAddress);
         }
-        if (cause instanceof WireFormatException) {
+        if (cause instanceof OutOfMemoryError) {
+            report(ConnectionProblem.OUT_OF_MEMORY, ", cause=" + cause);
+        } else if (cause instanceof WireFormatException) {
             report(
                     account == null ? ConnectionProblem.WRONG_PROTOCOL : ConnectionProblem.MALFORMED_REQUEST,
                     ", cause=" + cause.getMessage());

@@ -6,7 +6,9 @@ import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +25,12 @@ final class InboundGuards {
     private final int handshakesMax;
     private final Set<InboundGuard> all = new LinkedHashSet<>();
     private final Set<InboundGuard> handshaking = new LinkedHashSet<>();
+    private final Queue<InboundGuard> evicted = new ConcurrentLinkedQueue<>();
+    private final NettyTransport transport;
     private @Nullable Future<?> timer;
 
-    InboundGuards(InboundLimits limits, EventLoop loop) {
+    InboundGuards(InboundLimits limits, EventLoop loop, NettyTransport transport) {
+        this.transport = transport;
         this.limits = limits;
         this.loop = loop;
         this.handshakesMax = Math.max(
@@ -44,7 +49,22 @@ final class InboundGuards {
         final InboundGuard guard = new InboundGuard(this, limits, connection);
         all.add(guard);
         handshaking.add(guard);
+        connection.memory().join(limits.replyMemory(), () -> {
+            evicted.add(guard);
+            transport.execute(this::closeEvicted);
+        });
         return guard;
+    }
+
+    /** Also called between frames, because one cycle can make more replies than the budget holds. */
+    void closeEvicted() {
+        while (!evicted.isEmpty()) {
+            evicted.remove().evict();
+        }
+    }
+
+    ReplyMemory replyMemory() {
+        return limits.replyMemory();
     }
 
     void report(ConnectionProblem problem, String details) {
@@ -61,8 +81,13 @@ final class InboundGuards {
     }
 
     void check(long intervalNs) {
-        for (InboundGuard guard : List.copyOf(all)) {
-            guard.check(intervalNs);
+        transport.chunks().trim();
+        try {
+            for (InboundGuard guard : List.copyOf(all)) {
+                guard.check(intervalNs);
+            }
+        } catch (OutOfMemoryError e) {
+            // Netty would cancel the timer. The next check catches up.
         }
     }
 

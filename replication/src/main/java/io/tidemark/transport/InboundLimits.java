@@ -4,11 +4,13 @@ package io.tidemark.transport;
  * The limits on accepted connections, shared by all transports of a broker.
  *
  * @param brokerMemory for requests from other brokers, which therefore never wait for clients
+ * @param replyMemory for clients only
  */
 public record InboundLimits(
         ConnectionQuota clients,
         RequestMemory clientMemory,
         RequestMemory brokerMemory,
+        ReplyMemory replyMemory,
         Timeouts timeouts,
         ConnectionProblem.Listener problems) {
     /**

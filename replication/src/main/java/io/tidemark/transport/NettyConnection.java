@@ -43,6 +43,7 @@ final class NettyConnection implements RawConnection, FrameSink {
     private final long id;
     private final Channel channel;
     private final boolean isOutbound;
+    private final ReplyMemory.Account memory = new ReplyMemory.Account();
     private final SendBuffer sendBuffer;
     private final ReceiveAllocator receive;
     private final ChannelFutureListener onClose = done -> onChannelClosed();
@@ -72,7 +73,7 @@ final class NettyConnection implements RawConnection, FrameSink {
         this.isOutbound = channel.parent() == null;
         this.receive = receive;
         this.remoteAddress = remoteAddress;
-        this.sendBuffer = new SendBuffer(channel, transport.chunks());
+        this.sendBuffer = new SendBuffer(channel, new ChunkSource(transport.chunks(), memory), this::deferWritable);
         this.assembler = new FrameAssembler(transport.frameLengthMax(), this);
         channel.closeFuture().addListener(onClose);
     }
@@ -225,22 +226,24 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     @Override
     public boolean isWritable() {
-        return state == State.OPEN && channel.isWritable();
+        return state == State.OPEN && channel.isWritable() && sendBuffer.hasRoom();
     }
 
     @Override
     public void send(DirectBuffer header, int index, int length) {
-        if (beginSend(length, 0)) {
-            sendBuffer.beginFrame(header, index, length, 0);
-        }
+        send(header, index, length, header, index, 0);
     }
 
     @Override
     public void send(
             DirectBuffer header, int index, int length, DirectBuffer payload, int payloadIndex, int payloadLength) {
         if (beginSend(length, payloadLength)) {
-            sendBuffer.beginFrame(header, index, length, payloadLength);
-            sendBuffer.copy(payload, payloadIndex, payloadLength);
+            try {
+                sendBuffer.beginFrame(header, index, length, payloadLength);
+                sendBuffer.copy(payload, payloadIndex, payloadLength);
+            } catch (OutOfMemoryError e) {
+                closeFor(e);
+            }
         }
     }
 
@@ -259,6 +262,8 @@ final class NettyConnection implements RawConnection, FrameSink {
                 }
                 sent = true;
             }
+        } catch (OutOfMemoryError e) {
+            closeFor(e);
         } finally {
             if (!sent) {
                 for (int i = 0; i < count; i++) {
@@ -285,8 +290,8 @@ final class NettyConnection implements RawConnection, FrameSink {
     }
 
     @Override
-    public long sendBufferBytes() {
-        return sendBuffer.chunkBytes();
+    public ReplyMemory.Account memory() {
+        return memory;
     }
 
     @Override
@@ -312,8 +317,13 @@ final class NettyConnection implements RawConnection, FrameSink {
     @Override
     public void flush() {
         if (state == State.OPEN) {
-            sendBuffer.flush();
+            try {
+                sendBuffer.flush();
+            } catch (OutOfMemoryError e) {
+                closeFor(e);
+            }
         }
+        transport.closeEvicted();
     }
 
     @Override
@@ -340,9 +350,9 @@ final class NettyConnection implements RawConnection, FrameSink {
             assembler.resume();
             updateMemory();
             if (state == State.OPEN) {
-                handler().onReadComplete(this);
+                onReadComplete();
             }
-        } catch (WireFormatException e) {
+        } catch (WireFormatException | OutOfMemoryError e) {
             closeFor(e);
         }
     }
@@ -384,15 +394,15 @@ final class NettyConnection implements RawConnection, FrameSink {
         open();
         try {
             if (state == State.OPEN) {
-                handler().onFrame(this, first);
+                onFrame(first);
                 assembler.onBytes(rest, 0, rest.capacity());
                 updateMemory();
             }
             if (state == State.OPEN) {
-                handler().onReadComplete(this);
+                onReadComplete();
                 updateAutoRead();
             }
-        } catch (WireFormatException e) {
+        } catch (WireFormatException | OutOfMemoryError e) {
             closeFor(e);
         }
     }
@@ -402,6 +412,22 @@ final class NettyConnection implements RawConnection, FrameSink {
         transport.checkOwner();
         closedByUs = true;
         closeChannel();
+    }
+
+    /** Closes, and frees the replies without waiting for the end of the cycle. */
+    void closeAndFree() {
+        if (state != State.CLOSED) {
+            close();
+            releaseSendBuffer();
+            handler().onEvicted();
+        }
+    }
+
+    private void releaseSendBuffer() {
+        if (tls != null) {
+            tls.release();
+        }
+        sendBuffer.release();
     }
 
     private void closeChannel() {
@@ -429,10 +455,29 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     @Override
     public void onFrame(Frame frame) {
-        handler().onFrame(this, frame);
+        try {
+            handler().onFrame(this, frame);
+        } catch (OutOfMemoryError e) {
+            failInHandler(e);
+        }
         if (guard != null) {
             guard.onFrame();
         }
+        transport.closeEvicted();
+    }
+
+    private void onReadComplete() {
+        try {
+            handler().onReadComplete(this);
+        } catch (OutOfMemoryError e) {
+            failInHandler(e);
+        }
+    }
+
+    /** Only the owner knows what a handler has left undone. The connection's own failed allocations just close it. */
+    private void failInHandler(OutOfMemoryError failure) {
+        transport.fail(failure);
+        closeFor(failure);
     }
 
     private void onChannelClosed() {
@@ -441,10 +486,9 @@ final class NettyConnection implements RawConnection, FrameSink {
         }
         final boolean wasConnecting = state == State.CONNECTING;
         state = State.CLOSED;
+        memory.leave();
         final FrameAssembler rest =
-                framing == Framing.RAW && !closedByUs && !wasConnecting && !(cause instanceof WireFormatException)
-                        ? assembler
-                        : null;
+                framing == Framing.RAW && !closedByUs && !wasConnecting && !isStreamBroken(cause) ? assembler : null;
         // Drop the buffer together with its budget. The old assembler may still be delivering a frame.
         assembler = new FrameAssembler(transport.frameLengthMax(), this);
         if (guard != null) {
@@ -453,13 +497,10 @@ final class NettyConnection implements RawConnection, FrameSink {
         }
         // Defer: Netty releases its buffers after it reports the close, and the handler must not be re-entered.
         transport.defer(() -> {
-            if (tls != null) {
-                tls.release();
-                if (wasConnecting) {
-                    setCause(TlsErrors.closedInHandshake());
-                }
+            if (tls != null && wasConnecting) {
+                setCause(TlsErrors.closedInHandshake());
             }
-            sendBuffer.release();
+            releaseSendBuffer();
             if (replies != null) {
                 transport.release(replies);
             }
@@ -471,6 +512,10 @@ final class NettyConnection implements RawConnection, FrameSink {
                 handler.onClosed(this, cause);
             }
         });
+    }
+
+    private static boolean isStreamBroken(@Nullable Throwable failure) {
+        return failure instanceof WireFormatException || failure instanceof OutOfMemoryError;
     }
 
     private void deliverRest(FrameAssembler rest) {
@@ -518,10 +563,17 @@ final class NettyConnection implements RawConnection, FrameSink {
         }
     }
 
+    private void deferWritable() {
+        if (!writableDeferred) {
+            transport.defer(this::onWritabilityChanged);
+            writableDeferred = true;
+        }
+    }
+
     private void onWritabilityChanged() {
         writableDeferred = false;
         if (state == State.OPEN) {
-            sendBuffer.reclaim();
+            sendBuffer.resume();
             handler().onWritable(this);
         }
     }
@@ -559,22 +611,19 @@ final class NettyConnection implements RawConnection, FrameSink {
         @Override
         public void channelReadComplete(ChannelHandlerContext context) {
             if (state == State.OPEN) {
-                handler().onReadComplete(NettyConnection.this);
+                onReadComplete();
             }
         }
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext context) {
-            if (!writableDeferred) {
-                writableDeferred = true;
-                transport.defer(NettyConnection.this::onWritabilityChanged);
-            }
+            deferWritable();
         }
 
         @Override
         @SuppressWarnings("deprecation") // Deprecated for outbound handlers only.
         public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-            if (!(failure instanceof IOException) && !(failure instanceof WireFormatException)) {
+            if (!(failure instanceof IOException) && !isStreamBroken(failure)) {
                 transport.fail(failure);
             }
             closeFor(failure);

@@ -23,6 +23,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.netty.util.internal.PlatformDependent;
 import io.tidemark.security.internal.TlsEngines;
 import io.tidemark.wire.FrameDescriptor;
 import java.net.InetAddress;
@@ -61,7 +62,7 @@ public final class NettyTransport implements Transport {
     private final int frameLengthMax;
     private final boolean epoll = Epoll.isAvailable();
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
-    private final ChunkPool chunks = new ChunkPool(allocator);
+    private final ChunkPool chunks;
     private final ReceiveBuffer receiveBuffer = new ReceiveBuffer(allocator);
     private final RecordAllocator recordAllocator = new RecordAllocator();
     private final ManualIoEventLoop loop;
@@ -75,6 +76,8 @@ public final class NettyTransport implements Transport {
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
     private long nextConnectionId = 1;
     private int replyBuffers;
+    private long replyBuffersMax =
+            Math.min(ReplyBuffer.PER_TRANSPORT_MAX, directMemoryMax() / 16 / ReplyBuffer.CAPACITY);
     private boolean running;
     private boolean closed;
     private @Nullable Throwable failure;
@@ -101,7 +104,15 @@ public final class NettyTransport implements Transport {
         final IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         this.loop = new ManualIoEventLoop(Thread.currentThread(), handlers);
         this.resolver = new HostResolver(name + "-resolver", lookup, this::execute);
-        this.guards = limits == null ? null : new InboundGuards(limits, loop);
+        this.guards = limits == null ? null : new InboundGuards(limits, loop, this);
+        this.chunks = new ChunkPool(
+                allocator,
+                limits == null ? Long.MAX_VALUE : limits.replyMemory().limitBytes() / 8);
+    }
+
+    /** Returns the JVM's limit on direct memory. */
+    public static long directMemoryMax() {
+        return PlatformDependent.maxDirectMemory();
     }
 
     /**
@@ -287,6 +298,17 @@ public final class NettyTransport implements Transport {
         return guards;
     }
 
+    @Override
+    public @Nullable ReplyMemory replyMemory() {
+        return guards == null ? null : guards.replyMemory();
+    }
+
+    void closeEvicted() {
+        if (guards != null) {
+            guards.closeEvicted();
+        }
+    }
+
     TlsEngines tls() {
         return tls;
     }
@@ -455,12 +477,18 @@ public final class NettyTransport implements Transport {
     /** Returns null if the transport has reached its limit. */
     @Nullable
     ReplyBuffer acquireReplyBuffer() {
-        if (replyBuffers == ReplyBuffer.PER_TRANSPORT_MAX) {
+        if (replyBuffers >= replyBuffersMax) {
             return null;
         }
-        final ReplyBuffer buffer = new ReplyBuffer(allocator);
-        replyBuffers++;
-        return buffer;
+        try {
+            final ReplyBuffer buffer = new ReplyBuffer(allocator);
+            replyBuffers++;
+            return buffer;
+        } catch (OutOfMemoryError e) {
+            // The buffer only saves a copy, and each failed attempt stalls the thread.
+            replyBuffersMax = replyBuffers;
+            return null;
+        }
     }
 
     void release(ReplyBuffer buffer) {

@@ -15,9 +15,6 @@ public interface RawConnection extends Connection {
     /** Appends a slice without framing, and takes over its lease. */
     void write(LogSlice slice);
 
-    /** Returns the memory that the send buffer holds, excluding slices. */
-    long sendBufferBytes();
-
     /** Takes over the reservation of the frame being delivered, if it has one. The caller must release it. */
     RequestMemory.@Nullable Reservation takeReservation();
 }

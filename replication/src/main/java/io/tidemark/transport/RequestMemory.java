@@ -16,6 +16,7 @@ public final class RequestMemory {
     private final AtomicLong sharedBytes = new AtomicLong();
     private final Set<Reservation> waiting = new LinkedHashSet<>();
     private long reservedBytes;
+    private long delays;
 
     public RequestMemory(long bytesMax) {
         halfBytes = bytesMax / 2;
@@ -45,6 +46,7 @@ public final class RequestMemory {
         final Reservation reservation = new Reservation(bytes, onGranted);
         if (!waiting.isEmpty() || !tryGrant(reservation)) {
             waiting.add(reservation);
+            delays++;
         }
         return reservation;
     }
@@ -79,7 +81,16 @@ public final class RequestMemory {
         return waiting.size();
     }
 
-    synchronized long usedBytes() {
+    public long limitBytes() {
+        return 2 * halfBytes;
+    }
+
+    /** Returns the number of requests that had to wait. */
+    public synchronized long delays() {
+        return delays;
+    }
+
+    public synchronized long usedBytes() {
         return reservedBytes + sharedBytes.get();
     }
 

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelPromise;
 import io.tidemark.log.LogSlice;
 import io.tidemark.wire.FrameDescriptor;
@@ -17,29 +18,46 @@ import org.jspecify.annotations.Nullable;
  * Buffers a connection's outgoing frames. Headers and small payloads are copied into chunks. Large log slices are
  * queued in place between the chunks and sent in the same gathering write.
  *
- * <p>A chunk passed to Netty has two references. It can be reused once Netty has written it and released its reference.
+ * <p>Netty has a reference for each part of a chunk that it has yet to write. The chunk can be reused once only this
+ * buffer's reference is left. While the socket is full, a flush waits, so that small frames keep sharing a chunk.
  */
 final class SendBuffer {
     /** Slices up to this length are copied: that costs less than one more element of a gathering write. */
     static final int COPY_MAX = 16 * 1024;
 
+    /** While memory is short, the bytes that may wait for a flush, and the length up to which slices are copied. */
+    private static final int SHORT_BYTES_MAX = 1024;
+
+    /** The heap that a write of a slice takes. */
+    private static final int SLICE_BYTES = 384;
+
+    private static final int IDLE_SLICES_MAX = 16;
+
     private final Channel channel;
-    private final ChunkPool pool;
-    private final ArrayDeque<ByteBuf> handedOver = new ArrayDeque<>();
-    private final ArrayDeque<LogSlice> idleSlices = new ArrayDeque<>();
+    private final ChunkSource chunks;
+    private final ChannelFutureListener onDrained;
+    private final ArrayDeque<ByteBuf> handedOver = new ArrayDeque<>(2);
+    private final ArrayDeque<LogSlice> idleSlices = new ArrayDeque<>(2);
     private @Nullable ByteBuf current;
-    private boolean dirty;
+    private long unflushedBytes;
+    private boolean isBlocked;
+    private boolean isFlushDue;
     private int slicesInFlight;
     private long completedWrites;
 
-    SendBuffer(Channel channel, ChunkPool pool) {
+    /** {@code whenDrained} runs when a full socket has taken all that was flushed, and must lead to {@link #resume}. */
+    SendBuffer(Channel channel, ChunkSource chunks, Runnable whenDrained) {
         this.channel = channel;
-        this.pool = pool;
+        this.chunks = chunks;
+        this.onDrained = done -> {
+            setBlocked(false);
+            whenDrained.run();
+        };
     }
 
     /** Writes the length fields and the header. The caller must append the payload next. */
     void beginFrame(DirectBuffer header, int index, int length, int payloadLength) {
-        final ByteBuf chunk = room(HEADER_OFFSET);
+        final ByteBuf chunk = room(HEADER_OFFSET, HEADER_OFFSET + length);
         chunk.writeIntLE((int) FrameDescriptor.frameLength(length, payloadLength));
         chunk.writeIntLE(length);
         copy(header, index, length);
@@ -49,7 +67,7 @@ final class SendBuffer {
         int from = index;
         int left = length;
         while (left > 0) {
-            final ByteBuf chunk = room(1);
+            final ByteBuf chunk = room(1, left);
             final int count = Math.min(left, chunk.writableBytes());
             // The byte buffer is Netty's own view of the chunk, so nothing is allocated.
             source.getBytes(from, chunk.internalNioBuffer(chunk.writerIndex(), count), count);
@@ -57,51 +75,94 @@ final class SendBuffer {
             from += count;
             left -= count;
         }
-        dirty = true;
+        unflushedBytes += length;
     }
 
     /** Appends a slice and takes over its lease. */
     void add(LogSlice slice) {
-        if (slice.length() <= COPY_MAX) {
+        if (slice.length() <= SHORT_BYTES_MAX
+                || (slice.length() <= COPY_MAX && !chunks.memory().isShort())) {
             copy(slice.buffer(), slice.index(), slice.length());
             slice.close();
             return;
         }
-        handOverCurrent();
+        if (current != null && current.isReadable()) {
+            // The rest of the chunk stays in use, for the next header.
+            final ChannelFuture unused =
+                    channel.write(current.readRetainedSlice(current.readableBytes()), channel.voidPromise());
+        }
         final LogSlice idle = idleSlices.pollFirst();
         final LogSlice mine = idle != null ? idle : new LogSlice();
-        slice.transferTo(mine);
         final ChannelPromise written = channel.newPromise();
+        written.addListener(done -> onWritten(mine, done.isSuccess()));
+        slice.transferTo(mine);
         slicesInFlight++;
-        written.addListener(done -> {
-            slicesInFlight--;
-            completedWrites++;
-            mine.close();
-            idleSlices.addFirst(mine);
-        });
-        final ChannelFuture unused = channel.write(Unpooled.wrappedBuffer(mine.byteBuffer()), written);
-        dirty = true;
+        unflushedBytes += mine.length();
+        try {
+            chunks.memory().add(SLICE_BYTES);
+            final ChannelFuture unused = channel.write(Unpooled.wrappedBuffer(mine.byteBuffer()), written);
+        } catch (OutOfMemoryError e) {
+            written.tryFailure(e);
+            throw e;
+        }
+    }
+
+    private void onWritten(LogSlice slice, boolean isSuccess) {
+        slicesInFlight--;
+        completedWrites++;
+        slice.close();
+        chunks.memory().add(-SLICE_BYTES);
+        if (!isSuccess) {
+            // Later frames must not follow a gap.
+            final ChannelFuture unused = channel.close();
+        } else if (idleSlices.size() < IDLE_SLICES_MAX) {
+            idleSlices.addFirst(slice);
+        }
     }
 
     void flush() {
-        if (!dirty) {
+        isFlushDue = unflushedBytes > 0 && isBlocked;
+        if (unflushedBytes == 0 || isBlocked) {
             return;
         }
-        dirty = false;
+        unflushedBytes = 0;
         handOverCurrent();
         channel.flush();
         reclaim();
+        if (hasWritesInFlight() && channel.isActive()) {
+            setBlocked(true);
+            final ChannelFuture unused =
+                    channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(onDrained);
+        }
+    }
+
+    /** Recycles what was written, and repeats a flush that had to wait. */
+    void resume() {
+        reclaim();
+        if (isFlushDue) {
+            flush();
+        }
+    }
+
+    private void setBlocked(boolean value) {
+        isBlocked = value;
+        chunks.memory().setBlocked(value);
+    }
+
+    /** Returns false if memory is short and this buffer must be written first. */
+    boolean hasRoom() {
+        return (!isBlocked && unflushedBytes <= SHORT_BYTES_MAX)
+                || !chunks.memory().isShort();
+    }
+
+    ChunkSource chunks() {
+        return chunks;
     }
 
     /** Returns the number of chunks and slices written so far. */
     long completedWrites() {
         reclaim();
         return completedWrites;
-    }
-
-    long chunkBytes() {
-        reclaim();
-        return (handedOver.size() + (current == null ? 0L : 1L)) * ChunkPool.CHUNK_BYTES;
     }
 
     boolean hasWritesInFlight() {
@@ -114,7 +175,7 @@ final class SendBuffer {
         while (first != null && first.refCnt() == 1) {
             handedOver.pollFirst();
             completedWrites++;
-            pool.recycle(first);
+            chunks.recycle(first);
             first = handedOver.peekFirst();
         }
     }
@@ -122,20 +183,20 @@ final class SendBuffer {
     /** Releases all chunks. The channel must be closed, so that Netty holds no references. */
     void release() {
         if (current != null) {
-            pool.recycle(current);
+            handedOver.addLast(current);
             current = null;
         }
         reclaim();
     }
 
-    private ByteBuf room(int bytes) {
+    private ByteBuf room(int bytes, int wantedBytes) {
         ByteBuf chunk = current;
         if (chunk != null && chunk.writableBytes() >= bytes) {
             return chunk;
         }
         handOverCurrent();
         reclaim();
-        chunk = pool.acquire();
+        chunk = chunks.acquire(wantedBytes);
         current = chunk;
         return chunk;
     }
@@ -145,8 +206,10 @@ final class SendBuffer {
         if (chunk == null) {
             return;
         }
-        current = null;
         handedOver.addLast(chunk);
-        final ChannelFuture unused = channel.write(chunk.retain(), channel.voidPromise());
+        current = null;
+        if (chunk.isReadable()) {
+            final ChannelFuture unused = channel.write(chunk.retain(), channel.voidPromise());
+        }
     }
 }

@@ -25,25 +25,25 @@ final class TlsRecords extends ChannelDuplexHandler {
     private static final int HANDSHAKE_BYTES_MAX = 128 * 1024;
 
     /** Reached only by a peer that keeps requesting key updates and reads nothing. */
-    private static final int CHUNKS_IN_FLIGHT_MAX = 16;
+    private static final int BYTES_IN_FLIGHT_MAX = 16 * ChunkPool.CHUNK_BYTES;
 
     private final Runnable onDrained;
     private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-    private ChunkPool pool;
+    private ChunkSource pool;
     private @Nullable ByteBuf incoming;
     private @Nullable ByteBuf outgoing;
     private int incomingBytes;
-    private int chunksInFlight;
+    private int bytesInFlight;
     private int handshakeBytes;
     private boolean isEstablished;
 
-    TlsRecords(ChunkPool pool, Runnable onDrained) {
+    TlsRecords(ChunkSource pool, Runnable onDrained) {
         this.pool = pool;
         this.onDrained = onDrained;
     }
 
     /** Switches to another transport's pool. The handler must be drained. */
-    void usePool(ChunkPool next) {
+    void usePool(ChunkSource next) {
         pool = next;
     }
 
@@ -53,7 +53,11 @@ final class TlsRecords extends ChannelDuplexHandler {
 
     /** Returns whether the socket has accepted everything that was flushed. */
     boolean isDrained() {
-        return chunksInFlight == 0;
+        return bytesInFlight == 0;
+    }
+
+    boolean isMemoryShort() {
+        return pool.memory().isShort();
     }
 
     @Override
@@ -96,7 +100,7 @@ final class TlsRecords extends ChannelDuplexHandler {
         }
         incomingBytes = HEADER_BYTES + bodyBytes;
         handshakeBytes += isEstablished ? 0 : incomingBytes;
-        if (handshakeBytes > HANDSHAKE_BYTES_MAX || chunksInFlight > CHUNKS_IN_FLIGHT_MAX) {
+        if (handshakeBytes > HANDSHAKE_BYTES_MAX || bytesInFlight > BYTES_IN_FLIGHT_MAX) {
             throw new SSLException("the peer sent too many handshake messages");
         }
         return context.alloc().heapBuffer(incomingBytes).writeBytes(header.array());
@@ -107,7 +111,7 @@ final class TlsRecords extends ChannelDuplexHandler {
         final ByteBuf records = (ByteBuf) message;
         try {
             while (records.isReadable() && context.channel().isOpen()) {
-                final ByteBuf chunk = outgoing == null ? pool.acquire() : outgoing;
+                final ByteBuf chunk = outgoing == null ? pool.acquire(records.readableBytes()) : outgoing;
                 outgoing = chunk;
                 chunk.writeBytes(records, Math.min(records.readableBytes(), chunk.writableBytes()));
                 if (!chunk.isWritable()) {
@@ -135,9 +139,9 @@ final class TlsRecords extends ChannelDuplexHandler {
             return;
         }
         outgoing = null;
-        chunksInFlight++;
+        bytesInFlight += chunk.capacity();
         final ChannelFuture unused = context.write(chunk.retain()).addListener(done -> {
-            chunksInFlight--;
+            bytesInFlight -= chunk.capacity();
             pool.recycle(chunk);
             if (!done.isSuccess()) {
                 context.fireExceptionCaught(done.cause());

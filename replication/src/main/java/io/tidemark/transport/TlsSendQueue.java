@@ -27,6 +27,9 @@ final class TlsSendQueue {
     /** Rounded up to whole records and encrypted, this fits in two chunks. */
     private static final int WRITE_BYTES = 120_000;
 
+    /** While memory is short, a write is one record of this size, which is all that a full socket then holds. */
+    private static final int SHORT_WRITE_BYTES = 4000;
+
     private final ChannelHandlerContext context;
     private final TlsRecords socket;
     private final PendingWriteQueue queue;
@@ -50,17 +53,26 @@ final class TlsSendQueue {
         isSending = true;
         try {
             while (!queue.isEmpty() && socket.isDrained() && context.channel().isActive()) {
-                final int recordBytes = FIRST_RECORDS_LEFT.get() > 0 ? FIRST_RECORD_BYTES : RECORD_BYTES;
-                for (int bytes = 0; bytes < WRITE_BYTES && !queue.isEmpty(); bytes += recordBytes) {
-                    final ChannelFuture unused = context.write(nextRecord(recordBytes));
-                }
-                context.flush();
+                write();
             }
         } catch (RuntimeException | Error e) {
             context.fireExceptionCaught(e);
         } finally {
             isSending = false;
         }
+    }
+
+    private void write() {
+        final int writeBytes = socket.isMemoryShort() ? SHORT_WRITE_BYTES : WRITE_BYTES;
+        final int recordBytes = FIRST_RECORDS_LEFT.get() > 0 ? FIRST_RECORD_BYTES : Math.min(RECORD_BYTES, writeBytes);
+        for (int bytes = 0; bytes < writeBytes && !queue.isEmpty(); bytes += recordBytes) {
+            if (((ByteBuf) queue.current()).isReadable()) {
+                final ChannelFuture unused = context.write(nextRecord(recordBytes));
+            } else {
+                queue.remove().trySuccess();
+            }
+        }
+        context.flush();
     }
 
     /** Copies, so that SslHandler never refers to a log slice whose lease has ended. */

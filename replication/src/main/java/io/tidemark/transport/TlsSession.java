@@ -32,7 +32,7 @@ final class TlsSession extends ChannelDuplexHandler {
         this.connection = connection;
         this.channel = channel;
         this.engine = engine;
-        this.records = new TlsRecords(transport.chunks(), this::send);
+        this.records = new TlsRecords(connection.sendBuffer().chunks(), this::send);
     }
 
     /** Starts the handshake on the active channel. A timeout of 0 is none. */
@@ -56,7 +56,7 @@ final class TlsSession extends ChannelDuplexHandler {
         transport = nextTransport;
         connection = nextConnection;
         queue = null;
-        records.usePool(nextTransport.chunks());
+        records.usePool(nextConnection.sendBuffer().chunks());
         channel.config().setAllocator(transport.recordAllocator());
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.transport;
 
 import java.net.InetSocketAddress;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The network of one agent.
@@ -46,6 +47,11 @@ public interface Transport extends AutoCloseable {
      * @return the connection, which can be closed but cannot send until it is open
      */
     Connection connect(String host, int port, long timeoutNs, ConnectionHandler handler);
+
+    /** Returns the budget of the accepted connections, or null if they have none. */
+    default @Nullable ReplyMemory replyMemory() {
+        return null;
+    }
 
     /** Returns the transport that owns the connections: this one, unless it decorates another. Any thread. */
     default Transport unwrap() {

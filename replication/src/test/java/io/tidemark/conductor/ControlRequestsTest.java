@@ -27,7 +27,9 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminReplyDecoder;
+import io.tidemark.wire.sbe.AdminRequestDecoder;
 import io.tidemark.wire.sbe.AdminRequestEncoder;
+import io.tidemark.wire.sbe.DescribeBrokerRequestDecoder;
 import io.tidemark.wire.sbe.DescribeBrokerRequestEncoder;
 import io.tidemark.wire.sbe.InitProducerIdReplyDecoder;
 import io.tidemark.wire.sbe.InitProducerIdRequestEncoder;
@@ -69,6 +71,34 @@ class ControlRequestsTest implements ControlRequests.Host {
     private @Nullable LogEnd logEnd;
     private long epoch = 5;
     private long waitNs;
+    private final List<String> lostRegistrations = new ArrayList<>();
+    private Runnable onCall = () -> {};
+
+    @Test
+    void shouldCloseOnlyTheConnectionOfARequestThatFails() {
+        List<Throwable> failures = new ArrayList<>();
+        OutOfMemoryError failure = new OutOfMemoryError("injected");
+        onCall = () -> {
+            throw failure;
+        };
+        writer.describeBrokerRequest().correlationId(1);
+        requests.handleOrClose(CONNECTION, DescribeBrokerRequestDecoder.TEMPLATE_ID, writer.copy(), failures::add);
+        assertEquals(List.of(), lostRegistrations);
+
+        new AdminCommand(AdminOperation.DELETE_TOPIC.code(), 0, "t", Map.of(), List.of()).encode(writer, 2);
+        requests.handleOrClose(CONNECTION, AdminRequestDecoder.TEMPLATE_ID, writer.copy(), failures::add);
+        assertEquals(1, lostRegistrations.size());
+        assertEquals(List.of(failure, failure), failures);
+        assertEquals(List.of(0, 0), replies.stream().map(reply -> reply.length).toList());
+
+        onCall = () -> {
+            throw new IllegalStateException("a bug in the controller");
+        };
+        assertThrows(
+                IllegalStateException.class,
+                () -> requests.handleOrClose(
+                        CONNECTION, AdminRequestDecoder.TEMPLATE_ID, writer.copy(), failures::add));
+    }
 
     // The reply to a witness request may be delayed.
     @Test
@@ -401,6 +431,7 @@ class ControlRequestsTest implements ControlRequests.Host {
 
     @Override
     public boolean admin(ControllerRequest request, long wait, Consumer<@Nullable AdminResult> reply) {
+        onCall.run();
         submitted.add(request);
         waitNs = wait;
         if (isController) {
@@ -434,6 +465,7 @@ class ControlRequestsTest implements ControlRequests.Host {
 
     @Override
     public Map<String, Long> counters() {
+        onCall.run();
         return Map.of("a", 1L, "b", 2L);
     }
 
@@ -445,5 +477,10 @@ class ControlRequestsTest implements ControlRequests.Host {
     @Override
     public void throttle(AdminCommand command, Consumer<AdminReply> reply) {
         throw new AssertionError("unexpected: " + command);
+    }
+
+    @Override
+    public void registrationGone(String reason) {
+        lostRegistrations.add(reason);
     }
 }

@@ -16,6 +16,7 @@ final class FakeConductor implements ConductorProxy {
 
     final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
     final List<Forwarded> forwarded = new ArrayList<>();
+    final List<Throwable> resets = new ArrayList<>();
     final List<String> lost = new ArrayList<>();
     final List<PartitionId> failedPartitions = new ArrayList<>();
 
@@ -24,6 +25,9 @@ final class FakeConductor implements ConductorProxy {
 
     @Nullable
     Throwable throwOnPropose;
+
+    @Nullable
+    Error throwOnForward;
 
     @Override
     public void proposeIsr(PartitionId id, PartitionState proposed, Map<Integer, String> shrinkReasons) {
@@ -37,8 +41,17 @@ final class FakeConductor implements ConductorProxy {
     }
 
     @Override
-    public void forward(int lane, long connectionId, int templateId, byte[] header) {
+    public boolean forward(int lane, long connectionId, int templateId, byte[] header) {
+        if (throwOnForward != null) {
+            throw throwOnForward;
+        }
         forwarded.add(new Forwarded(connectionId, templateId, new org.agrona.concurrent.UnsafeBuffer(header)));
+        return true;
+    }
+
+    @Override
+    public void laneReset(OutOfMemoryError cause) {
+        resets.add(cause);
     }
 
     @Override

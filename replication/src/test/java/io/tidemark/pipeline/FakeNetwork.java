@@ -5,6 +5,7 @@ import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.ConnectionRefusedException;
 import io.tidemark.transport.Frame;
+import io.tidemark.transport.ReplyMemory;
 import io.tidemark.transport.Transport;
 import io.tidemark.transport.TransportException;
 import io.tidemark.transport.TransportFactory;
@@ -189,6 +190,10 @@ final class FakeNetwork implements TransportFactory {
         boolean open;
         boolean reading = true;
         boolean writable = true;
+        /** If positive, the connection stops being writable after this many frames. */
+        int framesUntilFull;
+
+        private final ReplyMemory.Account memory = new ReplyMemory.Account();
 
         FakeConnection(FakeTransport owner, @Nullable ConnectionHandler handler) {
             this.owner = owner;
@@ -229,6 +234,11 @@ final class FakeNetwork implements TransportFactory {
         }
 
         @Override
+        public ReplyMemory.Account memory() {
+            return memory;
+        }
+
+        @Override
         public boolean isWritable() {
             return writable;
         }
@@ -246,6 +256,7 @@ final class FakeNetwork implements TransportFactory {
                 byte[] p = new byte[bytes];
                 payload.getBytes(at, p);
                 unflushed.add(new Sent(h, p));
+                writable &= --framesUntilFull != 0;
             }
         }
 

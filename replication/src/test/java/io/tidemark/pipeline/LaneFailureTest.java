@@ -30,7 +30,6 @@ class LaneFailureTest extends LaneFixture {
     private static Throwable failure(String kind) {
         return switch (kind) {
             case "RuntimeException" -> new IllegalStateException("injected");
-            case "OutOfMemoryError" -> new OutOfMemoryError("injected");
             case "StackOverflowError" -> new StackOverflowError("injected");
             default -> new AssertionError("injected");
         };
@@ -88,7 +87,7 @@ class LaneFailureTest extends LaneFixture {
 
     // PL-02: the append stage throws at a produce request; that one, the pending one and all later ones fail.
     @ParameterizedTest
-    @ValueSource(strings = {"RuntimeException", "OutOfMemoryError", "StackOverflowError", "AssertionError"})
+    @ValueSource(strings = {"RuntimeException", "AssertionError"})
     void shouldFenceTheLaneWhenTheAppendStageThrows(String kind) {
         LaneNode node = cluster.node(1);
         cluster.node(3).transport().frozen = true;
@@ -106,7 +105,7 @@ class LaneFailureTest extends LaneFixture {
 
     // PL-02: the completion stage throws when it is about to acknowledge.
     @ParameterizedTest
-    @ValueSource(strings = {"RuntimeException", "OutOfMemoryError"})
+    @ValueSource(strings = {"RuntimeException", "StackOverflowError"})
     void shouldFenceTheLaneWhenTheCompletionStageThrows(String kind) {
         LaneNode node = cluster.node(1);
         cluster.node(3).transport().frozen = true;

@@ -34,7 +34,8 @@ class PendingRepliesTest {
                     ring,
                     cluster.network.open("beside"),
                     new SyncAgent("sync", new LaneProxy(ring), () -> 0));
-            InboundConnection source = new InboundConnection(lane, client.connection(), 1);
+            InboundConnection source =
+                    new InboundConnection(lane, client.connection(), 1, new ForwardedRequests.Quota(1));
             PendingReplies pending = new PendingReplies();
             List<Waiting> model = new ArrayList<>();
             long end = 0;
@@ -55,6 +56,23 @@ class PendingRepliesTest {
                 }
                 assertSame(pending, model, "seed=" + seed + ", step=" + step);
             }
+            assertShrinksOnlyWhenEmpty(source);
+        }
+    }
+
+    private static void assertShrinksOnlyWhenEmpty(InboundConnection source) {
+        PendingReplies pending = new PendingReplies();
+        for (int round = 0; round < 2; round++) {
+            int grown = 0;
+            for (int i = 0; i < 100; i++) {
+                grown += pending.add(source, new ReplicationEvent());
+            }
+            while (pending.size() > 0) {
+                assertEquals(0, pending.shrinkIfEmpty());
+                pending.removeFirst();
+            }
+            assertEquals(128 - 16, grown);
+            assertEquals(grown, pending.shrinkIfEmpty());
         }
     }
 

@@ -40,6 +40,7 @@ class InboundLimitsTest {
             new ConnectionQuota(CLIENTS_MAX, CLIENTS_MAX),
             memory,
             new RequestMemory(MIB),
+            new ReplyMemory(1024 * MIB),
             new InboundLimits.Timeouts(HOUR_NS, HOUR_NS, HOUR_NS),
             (problem, details) -> problems.add(problem));
     private final NettyTransport transport = new NettyTransport("test", 16 * MIB, limits, InetAddress::getByName);

@@ -54,6 +54,7 @@ class TlsTransportTest {
             new ConnectionQuota(8, 8),
             new RequestMemory(MIB),
             new RequestMemory(MIB),
+            new ReplyMemory(1024 * MIB),
             new InboundLimits.Timeouts(HOUR_NS, HOUR_NS, HOUR_NS),
             (problem, details) -> problems.add(problem));
     private final Path directory;

@@ -193,10 +193,24 @@ final class ClientSession {
         return bytes;
     }
 
-    void close() {
-        ends.forEach(ClientEnd::close);
+    /** Returns the number of requests that wait for a lane's reply. */
+    int callbacks() {
+        int count = 0;
+        for (LaneLink link : links.values()) {
+            count += link.callbacks();
+        }
+        return count;
+    }
+
+    void closeStates() {
         List.copyOf(timers).forEach(Timers.Timer::cancel);
         states.values().forEach(State::close);
+        states.clear();
+    }
+
+    void close() {
+        ends.forEach(ClientEnd::close);
+        closeStates();
     }
 
     private final class LaneLink extends NativeLink {

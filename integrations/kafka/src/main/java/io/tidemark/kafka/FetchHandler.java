@@ -2,6 +2,7 @@ package io.tidemark.kafka;
 
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
+import io.tidemark.transport.ReplyMemory;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -16,8 +17,15 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 /**
  * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark. Session id
  * 0 in the reply declines fetch sessions.
+ *
+ * <p>If the reply budget has no room for a Fetch to wait, it returns at once, and an empty reply has a throttle time.
  */
 final class FetchHandler implements ApiHandler<FetchRequestData> {
+    /** The estimate for a partition's state, on top of its decoded request. */
+    private static final int PARTITION_BYTES = 512;
+
+    private static final int THROTTLE_MS = 100;
+
     private final BrokerView broker;
 
     FetchHandler(BrokerView broker) {
@@ -31,6 +39,20 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
             call.reply(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
             return;
         }
+        ClientSession session = call.session();
+        FetchState state =
+                session.state(FetchState.class, () -> new FetchState(new PartitionRequests(broker, session)));
+        long bytes = 0;
+        for (FetchTopic wanted : request.topics()) {
+            bytes += (long) wanted.partitions().size() * PARTITION_BYTES;
+        }
+        ReplyMemory.Account memory = call.replyMemory();
+        if (state.defers(memory.wouldOverflow(bytes))) {
+            memory.countRejection();
+            call.reply(response.setThrottleTimeMs(THROTTLE_MS));
+            return;
+        }
+        call.retain(bytes);
         Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
         boolean hasError = false;
         for (FetchTopic wanted : request.topics()) {
@@ -52,10 +74,12 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
                 }
             }
         }
-        ClientSession session = call.session();
-        FetchState state =
-                session.state(FetchState.class, () -> new FetchState(new PartitionRequests(broker, session)));
-        new PendingFetch(request, call, response, partitions, state)
-                .start(hasError || partitions.isEmpty() ? 0 : request.maxWaitMs());
+        int waitMs = hasError || partitions.isEmpty() ? 0 : request.maxWaitMs();
+        if (waitMs > 0 && memory.wouldBeOverShare(bytes)) {
+            memory.countRejection();
+            response.setThrottleTimeMs(Math.min(waitMs, THROTTLE_MS));
+            waitMs = 0;
+        }
+        new PendingFetch(request, call, response, partitions, state).start(waitMs);
     }
 }

@@ -28,6 +28,7 @@ final class FetchState implements ClientSession.State {
     private final Map<PartitionId, Offsets> watches = new HashMap<>();
     private @Nullable PendingFetch current;
     private @Nullable PartitionId firstSkipped;
+    private boolean wasDeferred;
 
     FetchState(PartitionRequests requests) {
         this.requests = requests;
@@ -41,6 +42,12 @@ final class FetchState implements ClientSession.State {
     @Nullable
     PartitionId firstSkipped() {
         return firstSkipped;
+    }
+
+    /** Returns whether to leave a Fetch unserved. Never two in a row, so that every consumer makes progress. */
+    boolean defers(boolean isMemoryFull) {
+        wasDeferred = isMemoryFull && !wasDeferred;
+        return wasDeferred;
     }
 
     void onStarted(PendingFetch fetch) {
@@ -79,6 +86,7 @@ final class FetchState implements ClientSession.State {
     public void close() {
         if (current != null) {
             current.releaseReads();
+            current = null;
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.kafka;
 
 import io.tidemark.transport.RawConnection;
+import io.tidemark.transport.ReplyMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One request, from its arrival until its reply is written. Listener thread only. */
 final class KafkaCall {
+    /** The estimate for a partition's records in a reply, which stay in the log. */
+    private static final int RECORDS_BYTES = 256;
+
     private final KafkaConnection connection;
     private final Api api;
     private final RequestHeaderData header;
@@ -68,9 +72,18 @@ final class KafkaCall {
         }
         isComplete = true;
         reply = encoded;
-        long addedBytes = encoded == null ? 0 : encoded.heapBytes();
-        heapBytes += addedBytes;
-        connection.onCompleted(addedBytes);
+        // The reply replaces the decoded request and the handler's state.
+        retain((encoded == null ? 0 : encoded.heapBytes()) + (long) records.size() * RECORDS_BYTES - heapBytes);
+    }
+
+    /** Charges bytes to the broker's reply budget until this call is complete. */
+    void retain(long bytes) {
+        heapBytes += bytes;
+        connection.onRetained(bytes);
+    }
+
+    ReplyMemory.Account replyMemory() {
+        return connection.replyMemory();
     }
 
     boolean isComplete() {

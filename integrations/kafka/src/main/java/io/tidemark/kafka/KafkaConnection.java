@@ -6,6 +6,7 @@ import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.RawConnection;
+import io.tidemark.transport.ReplyMemory;
 import io.tidemark.wire.WireFormatException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -34,10 +35,13 @@ final class KafkaConnection implements ConnectionHandler {
     private static final int HEADER_BYTES_MIN = 8;
     private static final long RECHECK_MS_MAX = 64;
 
+    /** The estimate for a callback that waits for a lane, such as a watch. */
+    private static final int CALLBACK_BYTES = 256;
+
     private final KafkaListener listener;
     private final RawConnection socket;
     private final SaslLogin login;
-    private final ConnectionMemory.Account memory;
+    private final ConnectionMemory memory;
     private final ArrayDeque<KafkaCall> calls = new ArrayDeque<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final Set<Timers.Timer> recheck = new HashSet<>();
@@ -45,6 +49,7 @@ final class KafkaConnection implements ConnectionHandler {
     private @Nullable ClientSession session;
     private @Nullable ByteBuffer waiting;
     private long callBytes;
+    private long chargedBytes;
     private long recheckMs = 1;
     private boolean isClosing;
     private boolean isDraining;
@@ -54,7 +59,7 @@ final class KafkaConnection implements ConnectionHandler {
         this.listener = listener;
         this.socket = socket;
         this.login = new SaslLogin(listener.context().security(), socket, this);
-        this.memory = listener.memory().open(() -> reject(ConnectionProblem.MEMORY_EXCEEDED, ""));
+        this.memory = new ConnectionMemory(listener.context().limits().clientMemory());
     }
 
     SaslLogin login() {
@@ -66,6 +71,11 @@ final class KafkaConnection implements ConnectionHandler {
             session = new ClientSession(listener, this, login.principal(), socket.remoteAddress());
         }
         return session;
+    }
+
+    /** Returns the account for long polls and unread replies. */
+    ReplyMemory.Account replyMemory() {
+        return socket.memory();
     }
 
     boolean isOpen() {
@@ -88,6 +98,11 @@ final class KafkaConnection implements ConnectionHandler {
                 dispatchAfterClose(request);
             } else if (mayDispatch(request)) {
                 dispatch(request);
+                if (replyMemory().isShort()) {
+                    // Otherwise the replies to all requests of this cycle would be held at once.
+                    writeReplies();
+                    socket.flush();
+                }
             } else {
                 waiting = ByteBuffer.allocate(request.remaining()).put(request).flip();
             }
@@ -167,8 +182,17 @@ final class KafkaConnection implements ConnectionHandler {
         return call;
     }
 
-    void onCompleted(long replyBytes) {
-        callBytes += replyBytes;
+    void onRetained(long bytes) {
+        callBytes += bytes;
+    }
+
+    /** A reply that the socket takes at once is never charged. */
+    private void charge() {
+        long bytes = callBytes
+                + (waiting == null ? 0 : waiting.capacity())
+                + (session == null ? 0 : (long) session.callbacks() * CALLBACK_BYTES);
+        replyMemory().add(bytes - chargedBytes);
+        chargedBytes = bytes;
     }
 
     /** Runs a handler's callback, unless the connection has closed. */
@@ -230,7 +254,7 @@ final class KafkaConnection implements ConnectionHandler {
     }
 
     private void writeReplies() {
-        while (!calls.isEmpty() && calls.getFirst().writeTo(socket)) {
+        while (!calls.isEmpty() && calls.getFirst().writeTo(socket) && socket.isOpen()) {
             KafkaCall done = calls.removeFirst();
             callBytes -= done.heapBytes();
             done.release();
@@ -239,19 +263,19 @@ final class KafkaConnection implements ConnectionHandler {
 
     private void applyBackPressure() {
         long queuedBytes = queuedBytes();
-        memory.update(callBytes + socket.sendBufferBytes() + (waiting == null ? 0 : waiting.capacity()), queuedBytes);
+        memory.update(queuedBytes);
+        charge();
         boolean isFull = calls.size() >= CALLS_MAX
                 || callBytes >= CALL_BYTES_MAX
                 || hasBacklog()
-                || (memory.isShort() && (queuedBytes > 0 || !calls.isEmpty()));
+                || (memory.isShort() && (queuedBytes > 0 || !calls.isEmpty()))
+                || (!calls.isEmpty() && replyMemory().isOverShare());
         socket.setReading(waiting == null && !isFull && !isClosing);
     }
 
-    /** Nothing signals that a lane has room, has handled a request without a reply, or that the last bytes are sent. */
+    /** Nothing signals that a lane has room, or has handled a request without a reply. */
     private void scheduleRecheck() {
-        boolean isNeeded = hasBacklog()
-                || socket.sendBufferBytes() > 0
-                || (queuedBytes() > 0 && (calls.isEmpty() || memory.isShort()));
+        boolean isNeeded = hasBacklog() || (queuedBytes() > 0 && (calls.isEmpty() || memory.isShort()));
         if (isNeeded && recheck.isEmpty()) {
             listener.timers().schedule(recheckMs, recheck, this::schedule);
             recheckMs = Math.min(RECHECK_MS_MAX, 2 * recheckMs);
@@ -277,11 +301,28 @@ final class KafkaConnection implements ConnectionHandler {
     }
 
     @Override
+    public void onEvicted() {
+        isClosing = true;
+        waiting = null;
+        releaseCalls();
+        if (session != null) {
+            session.closeStates();
+        }
+    }
+
+    @Override
     public boolean hasPendingRequests() {
         return !calls.isEmpty();
     }
 
     private void fail(Throwable cause) {
+        if (cause instanceof OutOfMemoryError) {
+            // Free memory before reporting, which needs some.
+            close();
+            onEvicted();
+            socket.report(ConnectionProblem.OUT_OF_MEMORY, ", cause=" + cause);
+            return;
+        }
         LOG.debug("a Kafka request failed: peer={}", socket.remoteAddress(), cause);
         if (cause instanceof WireFormatException) {
             reject(ConnectionProblem.MALFORMED_REQUEST, ", cause=" + cause.getMessage());

@@ -35,7 +35,6 @@ final class KafkaListener implements ProtocolListener {
     private final Context context;
     private final Timers timers;
     private final LocalConnector connector;
-    private final ConnectionMemory memory;
     private final int fieldsMax;
     private final CompletableFuture<Endpoint> endpoint = new CompletableFuture<>();
     private final Set<KafkaConnection> connections = new HashSet<>();
@@ -53,8 +52,7 @@ final class KafkaListener implements ProtocolListener {
         long budgetBytes = context.config().requestMemoryBytes();
         this.context = context;
         this.timers = new Timers(context.clock());
-        this.connector = new LocalConnector(context.lanes());
-        this.memory = new ConnectionMemory(context.limits().clientMemory(), budgetBytes / 2);
+        this.connector = new LocalConnector(context.lanes(), budgetBytes / 4);
         this.fieldsMax =
                 (int) Math.max(FIELDS_MIN, Math.min(FIELDS_MAX, budgetBytes / 8 / RequestReader.HEAP_BYTES_PER_FIELD));
     }
@@ -116,8 +114,8 @@ final class KafkaListener implements ProtocolListener {
             int work = hasParked ? network.pollAfterPark() : network.poll();
             hasParked = false;
             return work + timers.runDue() + advanceReady();
-        } catch (InternalError fault) {
-            onMappingFault(fault);
+        } catch (InternalError | OutOfMemoryError fault) {
+            onUnattributed(fault);
             return 1;
         }
     }
@@ -142,18 +140,26 @@ final class KafkaListener implements ProtocolListener {
         try {
             network.park(isStopping || !ready.isEmpty() ? 0 : Math.min(PARK_NS_MAX, timers.nanosUntilNext()));
             hasParked = true;
-        } catch (InternalError fault) {
-            onMappingFault(fault);
+        } catch (InternalError | OutOfMemoryError fault) {
+            onUnattributed(fault);
         }
     }
 
-    /** The JVM reports a failed read of a mapped segment late, so it is unknown whose reply is affected. */
-    private void onMappingFault(InternalError fault) {
-        LOG.warn(
-                "broker {} closes its Kafka connections, because a segment could not be read",
-                context.config().brokerId(),
-                fault);
-        connections.forEach(KafkaConnection::close);
+    /**
+     * Handles a failure outside a connection's own handlers, so it is unknown whose reply is affected. The JVM reports
+     * a failed read of a mapped segment late.
+     */
+    private void onUnattributed(Error fault) {
+        try {
+            connections.forEach(KafkaConnection::close);
+            LOG.warn(
+                    "broker {} closes its Kafka connections, because {}",
+                    context.config().brokerId(),
+                    fault instanceof InternalError ? "a segment could not be read" : "it ran out of memory",
+                    fault);
+        } catch (OutOfMemoryError again) {
+            // A connection that stays open without its reply ends with its client's timeout.
+        }
     }
 
     @Override
@@ -236,9 +242,5 @@ final class KafkaListener implements ProtocolListener {
 
     LocalConnector connector() {
         return connector;
-    }
-
-    ConnectionMemory memory() {
-        return memory;
     }
 }

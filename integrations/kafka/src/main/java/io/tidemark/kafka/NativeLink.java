@@ -34,6 +34,10 @@ abstract class NativeLink implements ConnectionHandler {
         }
     }
 
+    final int callbacks() {
+        return waiting.size();
+    }
+
     @Override
     public void onOpen(Connection connection) {
         MessageWriter writer = new MessageWriter();

@@ -180,7 +180,7 @@ final class PendingFetch {
             poll.cancel();
         }
         state.onFinished(firstSkipped);
-        call.reply(response);
+        call.reply(bytes > 0 ? response.setThrottleTimeMs(0) : response);
     }
 
     /** Releases the leases that the call does not own yet. */

@@ -5,12 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,7 +72,7 @@ class ListenerLimitsTest {
         String[] names = new String[500];
         Arrays.setAll(names, i -> i + "x".repeat(32_000));
         try (KafkaFixture cluster = KafkaFixture.start(
-                        root, 1, config -> config.requestMemoryBytes(1 << 20).transferTimeout(Duration.ofHours(1)));
+                        root, 1, config -> config.memoryBytes(16 << 20).transferTimeout(Duration.ofHours(1)));
                 KafkaSocket larger = cluster.connect(1);
                 KafkaSocket smaller = cluster.connect(1)) {
             larger.send(MetadataApiTest.request(names), 12);
@@ -78,6 +83,36 @@ class ListenerLimitsTest {
                     450, smaller.receive(MetadataResponseData.class).topics().size());
             assertTrue(larger.readUntilClosed() < 500 * 32_000);
             assertTrue(isServed(cluster));
+        }
+    }
+
+    @Test
+    void shouldThrottleLongPollsAboveTheBudgetInsteadOfClosingThem() {
+        List<KafkaSocket> sockets = new ArrayList<>();
+        try (KafkaFixture cluster = KafkaFixture.start(root, 1, config -> config.memoryBytes(16 << 20))) {
+            RecordRequests.createTopic(cluster, NewTopic.builder("t").partitions(50));
+            FetchRequestData poll = RecordRequests.fetch("t", new long[50]).setMaxWaitMs(60_000);
+            for (int i = 0; i < 100; i++) {
+                sockets.add(cluster.connect(1));
+                sockets.get(i).send(poll, 12);
+            }
+            KafkaSocket last = sockets.remove(99);
+            try (last) {
+                FetchResponseData throttled = last.receive(FetchResponseData.class);
+                assertTrue(throttled.throttleTimeMs() > 0);
+                RecordRequests.send(last, RecordRequests.produce("t", RecordRequests.batch("a")));
+            }
+            for (KafkaSocket socket : sockets) {
+                FetchResponseData reply = socket.receive(FetchResponseData.class);
+                while (reply.throttleTimeMs() > 0) {
+                    reply = socket.call(poll, 12, FetchResponseData.class);
+                }
+                assertEquals(
+                        List.of("a"),
+                        RecordRequests.values(RecordRequests.partitions(reply).get(0)));
+            }
+        } finally {
+            sockets.forEach(KafkaSocket::close);
         }
     }
 }

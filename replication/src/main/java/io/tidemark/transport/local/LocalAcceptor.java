@@ -2,6 +2,7 @@ package io.tidemark.transport.local;
 
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
+import io.tidemark.transport.ReplyMemory;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -20,9 +21,11 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
     private final Function<Connection, H> handlers;
     private final IdentityHashMap<LocalChannel, H> byChannel = new IdentityHashMap<>();
     private final List<Accepted<H>> accepted = new ArrayList<>();
+    private final @Nullable ReplyMemory budget;
     private long count;
 
-    public LocalAcceptor(Function<Connection, H> handlers) {
+    public LocalAcceptor(Function<Connection, H> handlers, @Nullable ReplyMemory budget) {
+        this.budget = budget;
         this.handlers = handlers;
     }
 
@@ -36,8 +39,11 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
         if (handler == null) {
             LaneEnd connection = new LaneEnd(channel, count++);
             handler = handlers.apply(connection);
-            byChannel.put(channel, handler);
             accepted.add(new Accepted<>(connection, handler));
+            byChannel.put(channel, handler);
+            if (budget != null) {
+                connection.memory.join(budget, channel::closeByLane);
+            }
             handler.onOpen(connection);
         }
         return handler;
@@ -55,6 +61,7 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
             LaneEnd connection = accepted.get(i).connection();
             if (!connection.isOpen() || connection.channel.isDrained()) {
                 connection.close();
+                connection.memory.leave();
                 byChannel.remove(connection.channel);
                 accepted.remove(i).handler().onClosed(connection, null);
                 removed++;
@@ -70,8 +77,15 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
     }
 
     private static final class LaneEnd extends LocalConnection {
+        private final ReplyMemory.Account memory = new ReplyMemory.Account();
+
         LaneEnd(LocalChannel channel, long number) {
             super(channel, number);
+        }
+
+        @Override
+        public ReplyMemory.Account memory() {
+            return memory;
         }
 
         @Override

@@ -3,7 +3,6 @@ package io.tidemark.transport.local;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the two ends of an in-process connection share. Thread-safe and lock-free. */
@@ -11,14 +10,15 @@ final class LocalChannel {
     /** Request bytes in the ring above which the client holds further requests back. */
     static final int PUBLISHED_BYTES_MAX = 2 * 1024 * 1024;
 
-    private static final int POOL_SIZE = 64;
+    /** Covers the requests in the ring, and as many again for differences in size. */
+    private static final int OWN_POOL_BYTES = 2 * PUBLISHED_BYTES_MAX;
 
     private final Runnable wakeClient;
     private final String peer;
-    private final boolean ownsRequestPool;
+    private final boolean ownsPools;
     private final @Nullable String principal;
-    private final Queue<LocalMessage> requestPool;
-    private final Queue<LocalMessage> replyPool = new ManyToManyConcurrentArrayQueue<>(POOL_SIZE);
+    private final MessagePool requestPool;
+    private final MessagePool replyPool;
 
     /** Bounded by the requests in flight: the thread that sends requests also drains this queue. */
     private final Queue<LocalMessage> replies = new ConcurrentLinkedQueue<>();
@@ -28,16 +28,13 @@ final class LocalChannel {
     private volatile boolean closedByClient;
     private volatile boolean closedByLane;
 
-    LocalChannel(
-            Runnable wakeClient,
-            @Nullable String principal,
-            String peer,
-            @Nullable Queue<LocalMessage> sharedRequestPool) {
+    /** Without a connector, whose pools it would share, the channel has its own. */
+    LocalChannel(Runnable wakeClient, @Nullable String principal, String peer, @Nullable LocalConnector connector) {
         this.wakeClient = wakeClient;
         this.peer = peer;
-        this.ownsRequestPool = sharedRequestPool == null;
-        this.requestPool =
-                sharedRequestPool == null ? new ManyToManyConcurrentArrayQueue<>(POOL_SIZE) : sharedRequestPool;
+        this.ownsPools = connector == null;
+        this.requestPool = connector == null ? MessagePool.ofRequests(OWN_POOL_BYTES) : connector.requestPool;
+        this.replyPool = connector == null ? MessagePool.ofReplies() : connector.replyPool;
         this.principal = principal;
     }
 
@@ -55,16 +52,11 @@ final class LocalChannel {
     }
 
     LocalMessage newRequest() {
-        return take(requestPool);
+        return requestPool.take(this);
     }
 
     LocalMessage newReply() {
-        return take(replyPool);
-    }
-
-    private LocalMessage take(Queue<LocalMessage> pool) {
-        LocalMessage pooled = pool.poll();
-        return pooled != null ? pooled.reuseOn(this) : new LocalMessage(this, pool);
+        return replyPool.take(this);
     }
 
     /** Publishes a request, unless the lane applies back pressure. */
@@ -110,10 +102,10 @@ final class LocalChannel {
     void closeByClient() {
         closedByClient = true;
         discardReplies();
-        if (ownsRequestPool) {
-            free(requestPool);
+        if (ownsPools) {
+            requestPool.clear();
+            replyPool.clear();
         }
-        free(replyPool);
     }
 
     void closeByLane() {
@@ -137,12 +129,6 @@ final class LocalChannel {
     private void discardReplies() {
         for (LocalMessage reply = replies.poll(); reply != null; reply = replies.poll()) {
             reply.release();
-        }
-    }
-
-    static void free(Queue<LocalMessage> pool) {
-        for (LocalMessage message = pool.poll(); message != null; message = pool.poll()) {
-            message.free();
         }
     }
 }

@@ -8,9 +8,13 @@ import io.tidemark.transport.Transport;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One end of an in-process connection. Owned by one thread. */
 public abstract class LocalConnection implements Connection {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalConnection.class);
+
     /** Far above the ids of the owner's sockets; the conductor uses the remaining bits for the lane. */
     private static final long FIRST_ID = 1L << 48;
 
@@ -45,9 +49,13 @@ public abstract class LocalConnection implements Connection {
     public final void send(
             DirectBuffer header, int index, int length, DirectBuffer payload, int payloadIndex, int payloadLength) {
         if (isOpen()) {
-            LocalMessage message = newMessage();
-            message.fill(header, index, length, payload, payloadIndex, payloadLength);
-            enqueue(message);
+            try {
+                LocalMessage message = newMessage();
+                message.fill(header, index, length, payload, payloadIndex, payloadLength);
+                enqueue(message);
+            } catch (OutOfMemoryError e) {
+                closeFor(e);
+            }
         }
     }
 
@@ -63,11 +71,22 @@ public abstract class LocalConnection implements Connection {
                 message.attach(payloads[0]);
                 enqueue(message);
             }
+        } catch (OutOfMemoryError e) {
+            closeFor(e);
         } finally {
             for (int i = 0; i < count; i++) {
                 payloads[i].close();
             }
         }
+    }
+
+    private void closeFor(OutOfMemoryError failure) {
+        close();
+        channel.wakeClient();
+        LOG.warn(
+                "Closed an in-process connection after a failed allocation: peer={}, cause={}",
+                channel.peer(),
+                failure.toString());
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.tidemark.transport.local;
 import io.tidemark.log.LogSlice;
 import io.tidemark.transport.Frame;
 import java.nio.ByteBuffer;
-import java.util.Queue;
 import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
@@ -17,19 +16,16 @@ import org.agrona.concurrent.UnsafeBuffer;
  * stalled lane may read the request later than that.
  */
 public final class LocalMessage {
-    /** Larger batches are written through a file channel, which would copy a heap buffer again. */
-    private static final int HEAP_BYTES_MAX = 4 * 1024;
-
-    private static final int POOLED_BYTES_MAX = 512 * 1024;
+    private static final int DIRECT_ALIGNMENT = 16 * 1024;
     private static final byte[] EMPTY = {};
 
-    private final Queue<LocalMessage> pool;
+    private final MessagePool pool;
     private final UnsafeBuffer buffer = new UnsafeBuffer(EMPTY);
     private final LogSlice lease = new LogSlice();
     private final Frame frame = new Frame();
     private LocalChannel channel;
 
-    LocalMessage(LocalChannel channel, Queue<LocalMessage> pool) {
+    LocalMessage(LocalChannel channel, MessagePool pool) {
         this.channel = channel;
         this.pool = pool;
     }
@@ -46,6 +42,10 @@ public final class LocalMessage {
     /** The content, valid until the message is released. */
     public Frame frame() {
         return frame;
+    }
+
+    int capacity() {
+        return buffer.capacity();
     }
 
     int size() {
@@ -68,10 +68,12 @@ public final class LocalMessage {
     private void ensureCapacity(int size) {
         if (size > buffer.capacity()) {
             free();
-            if (size <= HEAP_BYTES_MAX) {
+            if (MessagePool.isSmall(size)) {
                 buffer.wrap(new byte[BitUtil.findNextPositivePowerOfTwo(size)]);
+            } else if (pool.usesDirectMemory()) {
+                buffer.wrap(ByteBuffer.allocateDirect(BitUtil.align(size, DIRECT_ALIGNMENT)));
             } else {
-                buffer.wrap(ByteBuffer.allocateDirect(BitUtil.align(size, 4 * HEAP_BYTES_MAX)));
+                buffer.wrap(new byte[size]);
             }
         }
     }
@@ -79,7 +81,7 @@ public final class LocalMessage {
     /** Closes the lease, if the receiver has not taken it, and returns the message to its pool. */
     void release() {
         lease.close();
-        if (buffer.capacity() > POOLED_BYTES_MAX || channel.isClosed() || !pool.offer(this)) {
+        if (channel.isClosed() || !pool.offer(this)) {
             free();
         }
     }
