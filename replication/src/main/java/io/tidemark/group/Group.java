@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * returns to the previous generation, which is safe because no member has an assignment from the later one.
  */
 final class Group {
-    static final GroupRecords.Generation NEVER_JOINED = new GroupRecords.Generation(0, "", "", List.of());
+    static final GroupRecords.Generation NEVER_JOINED = new GroupRecords.Generation(0, "", "", List.of(), 0);
+
+    /** The oldest offer is withdrawn for a new one, and its member asks again. */
+    private static final int OFFERED_IDS_MAX = 1024;
 
     private enum State {
         EMPTY("Empty"),
@@ -43,16 +46,16 @@ final class Group {
 
     final String id;
     final GroupOffsets offsets = new GroupOffsets();
-    /** When the group last had a member or a commit, or was loaded. */
-    long activeAtMs;
-    /** The size that the coordinator's total includes. */
-    long accountedBytes;
+    final IdleTime idle = new IdleTime();
+    GroupRoom.Charge charge = GroupRoom.Charge.NONE;
 
     private final GroupLog log;
     /** The first member is the leader. */
-    private final Map<String, Member> members = new LinkedHashMap<>();
+    private Map<String, Member> members = new LinkedHashMap<>();
     /** Ids given to new members that have yet to join with them, and when they expire. */
-    private final Map<String, Long> offeredIds = new HashMap<>();
+    private Map<String, Long> offeredIds = new LinkedHashMap<>();
+
+    private long offeredBytes;
 
     private State state = State.EMPTY;
     private int generation;
@@ -71,7 +74,8 @@ final class Group {
         storedGeneration = generation;
         protocolType = stored.protocolType();
         protocol = stored.protocol();
-        members.clear();
+        idle.restore(stored.idleMs());
+        members = new LinkedHashMap<>();
         stored.members().forEach(member -> members.put(member.id, member));
         state = members.isEmpty() ? State.EMPTY : State.STABLE;
     }
@@ -93,12 +97,16 @@ final class Group {
         } else if (join.memberId().isEmpty() && join.instanceId().isEmpty()) {
             // Otherwise every retry of a first join would add a member.
             String offered = newId.get();
+            if (offeredIds.size() == OFFERED_IDS_MAX) {
+                withdraw(offeredIds.keySet().iterator().next());
+            }
             offeredIds.put(offered, nowMs + join.sessionTimeoutMs());
+            offeredBytes += GroupLimits.offeredIdBytes(offered);
             reply.accept(
                     error(ErrorCode.MEMBER_ID_REQUIRED, "memberId=" + offered).withMemberId(offered));
         } else if (known == null) {
             Member added = new Member(join.memberId().isEmpty() ? newId.get() : join.memberId(), join);
-            offeredIds.remove(added.id);
+            withdraw(added.id);
             members.put(added.id, added);
             awaitRebalance(added, reply, nowMs);
         } else if (isNew) {
@@ -108,11 +116,24 @@ final class Group {
         }
     }
 
+    /** Returns whether the id was on offer. */
+    private boolean withdraw(String offered) {
+        if (offeredIds.remove(offered) == null) {
+            return false;
+        }
+        offeredBytes -= GroupLimits.offeredIdBytes(offered);
+        if (offeredIds.isEmpty()) {
+            // An empty map keeps its table.
+            offeredIds = new LinkedHashMap<>();
+        }
+        return true;
+    }
+
     private void rejoin(Member member, GroupRequest.Join join, Consumer<GroupReply> reply, long nowMs) {
         // The leader of a stable group joins to assign again, for example after partitions were added.
         boolean isRetry = member.hasProtocols(join.protocols())
                 && (state == State.COMPLETING || (state == State.STABLE && !member.id.equals(leaderId())));
-        member.join = join;
+        member.rejoin(join);
         member.renew(nowMs);
         if (isRetry) {
             reply.accept(joined(member));
@@ -240,7 +261,7 @@ final class Group {
     }
 
     GroupReply leave(GroupRequest.Leave leave, long nowMs) {
-        if (offeredIds.remove(leave.memberId()) != null) {
+        if (withdraw(leave.memberId())) {
             return GroupReply.OK;
         }
         Member member = find(leave.memberId(), leave.instanceId());
@@ -255,7 +276,11 @@ final class Group {
 
     /** Removes the members whose session has expired, and those that delay a rebalance beyond its timeout. */
     void expire(long nowMs) {
-        offeredIds.values().removeIf(endMs -> nowMs >= endMs);
+        offeredIds.entrySet().stream()
+                .filter(offer -> nowMs >= offer.getValue())
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(this::withdraw);
         removeIf(member -> nowMs >= member.deadlineMs() || (nowMs >= rebalanceEndMs && !member.isWaiting()), nowMs);
     }
 
@@ -266,6 +291,9 @@ final class Group {
             member.complete(error(ErrorCode.UNKNOWN_MEMBER_ID, "memberId=" + member.id), nowMs);
         }
         if (!removed.isEmpty()) {
+            if (members.isEmpty()) {
+                members = new LinkedHashMap<>();
+            }
             prepareRebalance(nowMs);
             completeJoinsIfReady(nowMs);
         }
@@ -321,8 +349,7 @@ final class Group {
         return join.protocols().stream()
                 .anyMatch(offered -> members.values().stream()
                         .allMatch(member -> member.equals(sender)
-                                || (join.protocolType().equals(protocolType)
-                                        && member.protocolNames().contains(offered.name()))));
+                                || (join.protocolType().equals(protocolType) && member.supports(offered.name()))));
     }
 
     /** Returns the protocols that all members support, in the leader's order of preference. */
@@ -354,12 +381,31 @@ final class Group {
     }
 
     private GroupReply store() {
-        var current = new GroupRecords.Generation(generation, protocolType, protocol, List.copyOf(members.values()));
-        GroupLog.Result result = log.append(List.of(GroupRecords.generation(id, current)));
+        GroupLog.Result result = log.append(List.of(toRecord(0)));
         if (result.appended() > 0) {
             storedGeneration = generation;
         }
         return result.reply();
+    }
+
+    GroupLog.Entry toRecord(long idleMs) {
+        return GroupRecords.generation(
+                id,
+                new GroupRecords.Generation(generation, protocolType, protocol, List.copyOf(members.values()), idleMs));
+    }
+
+    /** Returns whether the log has a generation or an offset of the group. */
+    boolean isStored() {
+        return storedGeneration > 0 || !offsets.isEmpty();
+    }
+
+    /** Returns whether no rebalance is in progress. */
+    boolean isSettled() {
+        return state == State.EMPTY || state == State.STABLE;
+    }
+
+    boolean awaitsAssignmentsFrom(Membership sender) {
+        return state == State.COMPLETING && sender.memberId().equals(leaderId());
     }
 
     boolean hasMembers() {
@@ -371,16 +417,17 @@ final class Group {
         return generation > 0 || !offsets.isEmpty();
     }
 
-    /** Returns the estimated size, which is 0 if there is nothing to keep. */
-    long bytes() {
-        long bytes = offsets.bytes();
+    /** Returns the estimated size of the members and the offered ids. */
+    long membersBytes() {
+        long bytes = offeredBytes;
         for (Member member : members.values()) {
-            bytes += GroupLimits.bytes(member.join) + member.assignment.length;
+            bytes += member.joinBytes() + member.assignment.length;
         }
-        for (String offered : offeredIds.keySet()) {
-            bytes += GroupLimits.bytes(offered);
-        }
-        return bytes == 0 && !exists() ? 0 : bytes + 2 * GroupLimits.bytes(id, protocolType);
+        return bytes;
+    }
+
+    long protocolTypeBytes() {
+        return GroupLimits.bytes(protocolType);
     }
 
     GroupReply.Summary summary() {

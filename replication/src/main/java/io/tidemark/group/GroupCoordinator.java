@@ -1,18 +1,20 @@
 package io.tidemark.group;
 
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
-import io.tidemark.wire.GroupsTopic;
 import java.nio.BufferUnderflowException;
-import java.util.ArrayList;
+import java.util.AbstractList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,27 +26,44 @@ import org.jspecify.annotations.Nullable;
  * the epoch ends.
  *
  * <p>All times are monotonic. Stored timestamps are ignored, because a clock that jumped or belongs to another broker
- * would make fresh offsets look old. The retention period therefore starts again with each coordinator.
+ * would make fresh offsets look old. The retention period therefore starts again with each coordinator. A group is
+ * removed to make room only after the coordinators together have seen it idle for {@link IdleTime#ABANDONED_MS}.
  */
 public final class GroupCoordinator {
-    /** Limits how often all groups are scanned for expired sessions. */
+    /** Limits how often the groups are scanned for expired sessions. */
     private static final long SCAN_INTERVAL_MS = 50;
 
     private static final long CLEANUP_INTERVAL_MS = 600_000;
 
+    /** Abandoned groups are removed in steps of this fraction of the coordinator's memory. */
+    private static final int REMOVAL_STEPS = 32;
+
+    private static final int ENTRIES_HELD_MAX = 1024;
+
     private final Map<String, Group> groups = new TreeMap<>();
+    /** The groups that have a deadline. */
+    private final Set<Group> timed = new LinkedHashSet<>();
+
     private final int leaderEpoch;
     private final GroupSettings settings;
     private final GroupLog log;
-    private long bytes;
+    private final GroupEvents events;
+    private final GroupRoom room;
     private long memberIds;
     private long scanAtMs = Long.MAX_VALUE;
     private long cleanupAtMs = Long.MAX_VALUE;
+    /** Saves the search for abandoned groups while there can be none. */
+    private long abandonedAtMs = Long.MIN_VALUE;
 
-    public GroupCoordinator(int leaderEpoch, GroupSettings settings, GroupLog log) {
+    private long rejectionsAtCleanup;
+
+    public GroupCoordinator(int leaderEpoch, GroupSettings settings, GroupLog log, GroupEvents events) {
         this.leaderEpoch = leaderEpoch;
         this.settings = settings;
         this.log = log;
+        this.events = events;
+        room = new GroupRoom(settings.memory(), events);
+        rejectionsAtCleanup = settings.memory().rejections();
     }
 
     /** Applies a stored record before {@link #start}. Returns false if it is malformed or of an unknown type. */
@@ -58,9 +77,7 @@ public final class GroupCoordinator {
         if (group == null) {
             return false;
         }
-        if (!group.exists()) {
-            groups.remove(group.id);
-        }
+        charge(group, true);
         return true;
     }
 
@@ -68,10 +85,22 @@ public final class GroupCoordinator {
     public void start(long nowMs) {
         for (Group group : List.copyOf(groups.values())) {
             group.renewSessions(nowMs);
-            group.activeAtMs = nowMs;
+            group.idle.onLoaded(nowMs);
             onChanged(group);
         }
         scheduleCleanup(nowMs);
+    }
+
+    /** Returns the memory of the groups to the broker. The coordinator must not be used afterwards. */
+    public void close() {
+        room.release();
+    }
+
+    /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
+    public GroupCoordinator successor() {
+        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events);
+        next.memberIds = memberIds;
+        return next;
     }
 
     /** Handles any request except Find. A join or sync may get its reply during a later call. */
@@ -83,7 +112,7 @@ public final class GroupCoordinator {
         }
         Group group = group(request.group());
         boolean hadMembers = group.hasMembers();
-        GroupReply full = checkRoom(group, growth(group, request));
+        GroupReply full = makeRoom(group, request, nowMs);
         if (full != null) {
             reply.accept(full);
         } else if (request instanceof GroupRequest.Join join) {
@@ -93,8 +122,8 @@ public final class GroupCoordinator {
         } else {
             reply.accept(execute(group, request, nowMs));
         }
-        if (hadMembers || request instanceof GroupRequest.Commit) {
-            group.activeAtMs = nowMs;
+        if (hadMembers || group.hasMembers() || request instanceof GroupRequest.Commit) {
+            group.idle.onActive(nowMs);
         }
         if (!(hadMembers && request instanceof GroupRequest.Heartbeat)) {
             onChanged(group);
@@ -116,7 +145,7 @@ public final class GroupCoordinator {
             return delete(group);
         } else if (request instanceof GroupRequest.DeleteOffsets delete) {
             GroupReply empty = group.checkEmpty();
-            return empty.code() == ErrorCode.NONE ? write(group, tombstones(group, delete.offsets())) : empty;
+            return empty.code() == ErrorCode.NONE ? deleteOffsets(group, delete.offsets()) : empty;
         }
         return group.describe();
     }
@@ -126,11 +155,8 @@ public final class GroupCoordinator {
         if (allowed.code() != ErrorCode.NONE) {
             return allowed;
         }
-        return write(
-                group,
-                commit.offsets().stream()
-                        .map(offset -> GroupRecords.offset(group.id, offset))
-                        .toList());
+        List<GroupOffset> offsets = commit.offsets();
+        return write(group, entries(offsets.size(), i -> GroupRecords.offset(group.id, offsets.get(i))));
     }
 
     private GroupReply delete(Group group) {
@@ -138,15 +164,39 @@ public final class GroupCoordinator {
         if (empty.code() != ErrorCode.NONE) {
             return empty;
         }
-        List<GroupLog.Entry> entries = new ArrayList<>(tombstones(group, group.offsets.all()));
-        entries.add(new GroupLog.Entry(GroupRecords.generationKey(group.id), null));
-        return write(group, entries);
+        List<GroupOffset> offsets = group.offsets.all();
+        GroupLog.Entry last = new GroupLog.Entry(GroupRecords.generationKey(group.id), null);
+        return write(
+                group, entries(offsets.size() + 1, i -> i < offsets.size() ? tombstone(group, offsets.get(i)) : last));
     }
 
-    private static List<GroupLog.Entry> tombstones(Group group, List<GroupOffset> offsets) {
-        return offsets.stream()
-                .map(offset -> new GroupLog.Entry(GroupRecords.offsetKey(group.id, offset), null))
-                .toList();
+    private GroupReply deleteOffsets(Group group, List<GroupOffset> offsets) {
+        GroupReply reply = write(group, entries(offsets.size(), i -> tombstone(group, offsets.get(i))));
+        if (!group.exists()) {
+            // The log may still have the group's idle time.
+            delete(group);
+        }
+        return reply;
+    }
+
+    private static GroupLog.Entry tombstone(Group group, GroupOffset offset) {
+        return new GroupLog.Entry(GroupRecords.offsetKey(group.id, offset), null);
+    }
+
+    /** Every key repeats the group id, so a long list encodes its entries on access instead of holding them. */
+    private static List<GroupLog.Entry> entries(int count, IntFunction<GroupLog.Entry> entry) {
+        List<GroupLog.Entry> view = new AbstractList<>() {
+            @Override
+            public GroupLog.Entry get(int index) {
+                return entry.apply(index);
+            }
+
+            @Override
+            public int size() {
+                return count;
+            }
+        };
+        return count <= ENTRIES_HELD_MAX ? List.copyOf(view) : view;
     }
 
     /** Applies what was appended in the same way as a later coordinator will. */
@@ -172,72 +222,105 @@ public final class GroupCoordinator {
 
     /** Expires sessions, rebalances and unused groups, and drops the offsets of deleted topics. */
     public void onTime(long nowMs, Predicate<UUID> topicExists) {
-        boolean isCleanupDue = nowMs >= cleanupAtMs;
         scanAtMs = Long.MAX_VALUE;
-        for (Group group : List.copyOf(groups.values())) {
+        for (Group group : List.copyOf(timed)) {
             if (group.hasMembers()) {
-                group.activeAtMs = nowMs;
+                group.idle.onActive(nowMs);
             }
             group.expire(nowMs);
-            if (isCleanupDue && group.exists()) {
-                cleanUp(group, nowMs, topicExists);
-            }
             onChanged(group);
         }
         scanAtMs = Math.max(scanAtMs, nowMs + SCAN_INTERVAL_MS);
-        if (isCleanupDue) {
+        if (nowMs >= cleanupAtMs) {
+            List.copyOf(groups.values()).forEach(group -> cleanUp(group, nowMs, topicExists));
+            // The coordinator that lacked room may have had no abandoned group of its own.
+            long rejections = settings.memory().rejections();
+            if (rejections != rejectionsAtCleanup) {
+                rejectionsAtCleanup = rejections;
+                removeAbandoned("", nowMs);
+            }
+            storeIdleTimes(nowMs);
             scheduleCleanup(nowMs);
         }
     }
 
     /** The next cleanup repeats a write that fails. */
     private void cleanUp(Group group, long nowMs, Predicate<UUID> topicExists) {
-        if (!group.hasMembers() && (group.offsets.isEmpty() || nowMs - group.activeAtMs >= settings.retentionMs())) {
-            delete(group);
-        } else {
-            write(group, tombstones(group, group.offsets.ofDeletedTopics(topicExists)));
+        if (!group.exists()) {
+            return;
         }
+        if (!group.hasMembers()
+                && (group.offsets.isEmpty() || group.idle.underThisCoordinatorMs(nowMs) >= settings.retentionMs())) {
+            remove(group, nowMs, false);
+        } else {
+            deleteOffsets(group, group.offsets.ofDeletedTopics(topicExists));
+            onChanged(group);
+        }
+    }
+
+    private boolean remove(Group group, long nowMs, boolean isForRoom) {
+        long bytesBefore = group.offsets.bytes();
+        boolean isDeleted = delete(group).code() == ErrorCode.NONE;
+        if (group.offsets.bytes() < bytesBefore) {
+            settings.memory().onRemoved();
+            events.onRemoved(group.id, group.idle.totalMs(nowMs), isForRoom);
+        }
+        onChanged(group);
+        return isDeleted;
+    }
+
+    private void storeIdleTimes(long nowMs) {
+        List<Group> due = groups.values().stream()
+                .filter(group -> isIdle(group) && group.idle.isStoreDue(nowMs))
+                .toList();
+        GroupLog.Result result = log.append(
+                entries(due.size(), i -> due.get(i).toRecord(due.get(i).idle.totalMs(nowMs))));
+        due.subList(0, result.appended()).forEach(group -> group.idle.onStored(group.idle.totalMs(nowMs)));
+    }
+
+    private boolean isIdle(Group group) {
+        return group.exists() && !group.hasMembers() && !timed.contains(group);
     }
 
     private void scheduleCleanup(long nowMs) {
         cleanupAtMs = nowMs + Math.min(CLEANUP_INTERVAL_MS, settings.retentionMs());
     }
 
-    /** Estimates the memory that a request adds. Replacing an offset usually adds none. */
-    private static long growth(Group group, GroupRequest request) {
-        if (request instanceof GroupRequest.Join join) {
-            Member known = group.find(join.memberId(), join.instanceId());
-            return GroupLimits.bytes(join) - (known == null ? 0 : GroupLimits.bytes(known.join));
-        } else if (request instanceof GroupRequest.Sync sync) {
-            return sync.assignments().stream()
-                    .mapToLong(entry -> entry.content().length)
-                    .sum();
-        } else if (request instanceof GroupRequest.Commit commit) {
-            return commit.offsets().stream()
-                    .mapToLong(offset -> Math.max(0, group.offsets.growth(offset)))
-                    .sum();
+    /** Returns the rejection of a request for which there is no room even without the abandoned groups, or null. */
+    private @Nullable GroupReply makeRoom(Group group, GroupRequest request, long nowMs) {
+        GroupReply rejection = room.check(group, request);
+        if (rejection != null && rejection.isCoordinatorFull() && removeAbandoned(group.id, nowMs)) {
+            rejection = room.check(group, request);
         }
-        return 0;
+        if (rejection != null && rejection.isCoordinatorFull()) {
+            settings.memory().onRejected();
+            events.onRejected(rejection.message());
+        }
+        return rejection;
     }
 
-    private @Nullable GroupReply checkRoom(Group group, long growth) {
-        long share = settings.memoryBytes() / GroupsTopic.PARTITIONS;
-        // Half is kept for the groups that exist, so that a flood of new ones does not stop their rebalances.
-        long limit = group.accountedBytes > 0 ? share : share / 2;
-        if (growth > 0 && (bytes + growth > limit || groups.size() > GroupCodec.ELEMENTS_MAX)) {
-            return GroupReply.of(
-                    ErrorCode.GROUP_MAX_SIZE_REACHED,
-                    "the coordinator is full: group=" + group.id + ", groups=" + groups.size() + ", neededBytes="
-                            + (bytes + growth) + ", limit=" + limit
-                            + "; delete unused groups, or raise group.memory.bytes");
+    /** Removes a few of the groups that have been idle for longest, and returns whether that freed memory. */
+    private boolean removeAbandoned(String exceptId, long nowMs) {
+        if (nowMs < abandonedAtMs) {
+            return false;
         }
-        if (growth > 0 && group.accountedBytes + growth > GroupLimits.GROUP_BYTES_MAX) {
-            return GroupReply.of(
-                    ErrorCode.GROUP_MAX_SIZE_REACHED,
-                    "the group is too large: group=" + group.id + ", neededBytes=" + (group.accountedBytes + growth)
-                            + ", limit=" + GroupLimits.GROUP_BYTES_MAX + "; use several groups");
+        abandonedAtMs = nowMs + CLEANUP_INTERVAL_MS;
+        long bytesBefore = room.bytes();
+        List<Group> abandoned = groups.values().stream()
+                .filter(group -> isIdle(group) && group.idle.totalMs(nowMs) >= IdleTime.ABANDONED_MS)
+                .filter(group -> !group.id.equals(exceptId))
+                .sorted(Comparator.comparingLong(group -> -group.idle.totalMs(nowMs)))
+                .toList();
+        for (Group group : abandoned) {
+            if (bytesBefore - room.bytes() > bytesBefore / REMOVAL_STEPS) {
+                abandonedAtMs = nowMs;
+                break;
+            }
+            if (!remove(group, nowMs, true)) {
+                break;
+            }
         }
-        return null;
+        return room.bytes() < bytesBefore;
     }
 
     /** The leader epoch makes the id unique among all coordinators that the group has had. */
@@ -251,11 +334,19 @@ public final class GroupCoordinator {
     }
 
     private void onChanged(Group group) {
-        long size = group.bytes();
-        bytes += size - group.accountedBytes;
-        group.accountedBytes = size;
-        scanAtMs = Math.min(scanAtMs, group.deadlineMs());
-        if (size == 0) {
+        long deadlineMs = group.deadlineMs();
+        scanAtMs = Math.min(scanAtMs, deadlineMs);
+        if (deadlineMs == Long.MAX_VALUE) {
+            timed.remove(group);
+        } else {
+            timed.add(group);
+        }
+        charge(group, false);
+    }
+
+    private void charge(Group group, boolean isLoaded) {
+        room.charge(group, isLoaded);
+        if (group.charge.bytes() == 0) {
             groups.remove(group.id);
         }
     }

@@ -12,16 +12,32 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Validates requests, and estimates sizes that bound both the heap and the length of replies. */
+/** Validates requests, and estimates sizes on the heap and in replies. */
 final class GroupLimits {
-    /** With {@link #OBJECT_BYTES}, keeps a group's description within one message. */
-    static final int GROUP_BYTES_MAX = 12 << 20;
+    /** Keeps a group's description, and the list of a partition's groups, within one message. */
+    static final int REPLY_BYTES_MAX = 12 << 20;
 
-    private static final int OBJECT_BYTES = 200;
+    /** Also keeps the number of a group's offsets within the limit of a list in a message. */
+    private static final int OFFSET_REPLY_BYTES = 200;
+
+    private static final int LIST_ENTRY_BYTES = 100;
+
+    // Measured with compressed references. Each includes the entries of the maps that hold the object.
+    private static final int GROUP_BYTES = 520;
+    private static final int BLOCK_BYTES = 220;
+    private static final int PROTOCOL_BYTES = 100;
+    private static final int OFFERED_ID_BYTES = 200;
+    /** Includes the request that the member waits on. */
+    private static final int MEMBER_BYTES = 700;
 
     private static final int PROTOCOLS_MAX = 16;
     private static final int SESSION_MIN_MS = 100;
     private static final int SESSION_MAX_MS = 1_800_000;
+
+    /** What a request adds to the heap, and to its group's description. */
+    record Growth(long heapBytes, long replyBytes) {
+        static final Growth NONE = new Growth(0, 0);
+    }
 
     private GroupLimits() {}
 
@@ -90,25 +106,52 @@ final class GroupLimits {
         return text.length() > NAME_LENGTH_MAX ? text.substring(0, NAME_LENGTH_MAX) + "..." : text;
     }
 
-    /** Estimates an object that holds these strings. A character takes up to three bytes in a message. */
+    /** Returns a bound on the size of the strings' characters, both on the heap and in a message. */
     static long bytes(String... strings) {
-        long bytes = OBJECT_BYTES;
+        long bytes = 0;
         for (String string : strings) {
-            bytes += 3L * string.length();
+            bytes += (isAscii(string) ? 1L : 3L) * string.length();
         }
         return bytes;
     }
 
-    static long bytes(GroupOffset offset) {
-        return bytes(offset.topic(), offset.metadata());
+    private static boolean isAscii(String string) {
+        for (int i = 0; i < string.length(); i++) {
+            if (string.charAt(i) > Byte.MAX_VALUE) {
+                return false;
+            }
+        }
+        return true;
     }
 
     static long bytes(GroupRequest.Join join) {
-        // The second client id stands for the member id, which contains it.
-        long bytes = bytes(join.group(), join.instanceId(), join.clientId(), join.clientId(), join.protocolType());
+        // The member id contains the client id, and both the member and its request have a copy of it.
+        long bytes = MEMBER_BYTES + 3 * bytes(join.clientId());
+        bytes += bytes(join.group(), join.instanceId(), join.protocolType());
         for (GroupRequest.Entry protocol : join.protocols()) {
-            bytes += bytes(protocol.name()) + protocol.content().length;
+            bytes += PROTOCOL_BYTES + bytes(protocol.name()) + protocol.content().length;
         }
         return bytes;
+    }
+
+    static long groupBytes(String id) {
+        return GROUP_BYTES + bytes(id);
+    }
+
+    static long offeredIdBytes(String id) {
+        return OFFERED_ID_BYTES + bytes(id);
+    }
+
+    /** Topic names are ASCII. */
+    static long blockBytes(String topic) {
+        return BLOCK_BYTES + (long) topic.length();
+    }
+
+    static long offsetReplyBytes(String topic) {
+        return OFFSET_REPLY_BYTES + (long) topic.length();
+    }
+
+    static long listBytes(String group) {
+        return LIST_ENTRY_BYTES + bytes(group);
     }
 }

@@ -18,8 +18,12 @@ final class GroupRecords {
     private static final int OFFSET = 1;
     private static final int GENERATION = 2;
 
-    /** The stored membership of a group. The first member is the leader. */
-    record Generation(int number, String protocolType, String protocol, List<Member> members) {}
+    /**
+     * The stored membership of a group. The first member is the leader.
+     *
+     * @param idleMs how long the group has had no member and no commit; a later offset record resets it
+     */
+    record Generation(int number, String protocolType, String protocol, List<Member> members, long idleMs) {}
 
     private GroupRecords() {}
 
@@ -61,6 +65,9 @@ final class GroupRecords {
             join.protocols().forEach(protocol -> value.string(protocol.name()).bytes(protocol.content()));
             value.bytes(member.assignment);
         }
+        if (generation.idleMs > 0) {
+            value.int64(generation.idleMs);
+        }
         return new GroupLog.Entry(generationKey(group), value.toArray());
     }
 
@@ -93,33 +100,30 @@ final class GroupRecords {
             long offset = value.getLong();
             int leaderEpoch = value.getInt();
             group.offsets.put(new GroupOffset(string(value), topicId, partition, offset, leaderEpoch, string(value)));
+            group.idle.restore(0);
         }
         return group;
     }
 
     private static Generation readGeneration(String group, ByteBuffer in) {
-        Generation generation = new Generation(in.getInt(), string(in), string(in), new ArrayList<>());
-        for (int members = in.getInt(); members > 0; members--) {
+        int number = in.getInt();
+        String protocolType = string(in);
+        String protocol = string(in);
+        List<Member> members = new ArrayList<>();
+        for (int count = in.getInt(); count > 0; count--) {
             String id = string(in);
             List<GroupRequest.Entry> protocols = new ArrayList<>();
             Member member = new Member(
                     id,
                     new GroupRequest.Join(
-                            group,
-                            id,
-                            string(in),
-                            string(in),
-                            in.getInt(),
-                            in.getInt(),
-                            generation.protocolType,
-                            protocols));
+                            group, id, string(in), string(in), in.getInt(), in.getInt(), protocolType, protocols));
             for (int left = in.getInt(); left > 0; left--) {
                 protocols.add(new GroupRequest.Entry(string(in), bytes(in)));
             }
             member.assignment = bytes(in);
-            generation.members.add(member);
+            members.add(member);
         }
-        return generation;
+        return new Generation(number, protocolType, protocol, members, in.remaining() < Long.BYTES ? 0 : in.getLong());
     }
 
     private static String string(ByteBuffer in) {

@@ -19,6 +19,7 @@ final class Member {
     GroupRequest.Join join;
 
     byte[] assignment = NO_BYTES;
+    private long joinBytes;
     private long sessionEndMs;
     /** A join while the group prepares a rebalance, or a sync while it completes one. */
     private @Nullable Consumer<GroupReply> waiting;
@@ -26,6 +27,19 @@ final class Member {
     Member(String id, GroupRequest.Join join) {
         this.id = id;
         this.join = join;
+    }
+
+    void rejoin(GroupRequest.Join latest) {
+        join = latest;
+        joinBytes = 0;
+    }
+
+    /** Returns the estimated size without the assignment. */
+    long joinBytes() {
+        if (joinBytes == 0) {
+            joinBytes = GroupLimits.bytes(join);
+        }
+        return joinBytes;
     }
 
     void renew(long nowMs) {
@@ -58,6 +72,15 @@ final class Member {
 
     List<String> protocolNames() {
         return join.protocols().stream().map(GroupRequest.Entry::name).toList();
+    }
+
+    boolean supports(String protocol) {
+        for (GroupRequest.Entry entry : join.protocols()) {
+            if (entry.name().equals(protocol)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     byte[] subscription(String protocol) {

@@ -1,15 +1,23 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.security.internal.Caller;
+import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.GroupRequestDecoder;
+import java.util.List;
 
 /** A group request that counts as pending on its connection until it gets its one reply. Owned by the lane. */
 final class GroupExchange {
-    final GroupRequest request;
+    static final GroupReply OUT_OF_MEMORY = GroupReply.of(
+            ErrorCode.COORDINATOR_NOT_AVAILABLE, "the coordinator ran out of memory, and the outcome is unknown");
+
+    /** A larger reply gets a writer of its own, because a writer never shrinks. */
+    private static final int SHARED_WRITER_BYTES_MAX = 256 * 1024;
+
+    GroupRequest request;
     private final InboundConnection source;
     private final long correlationId;
     private final int requestBytes;
@@ -25,20 +33,39 @@ final class GroupExchange {
         source.onParked();
     }
 
-    /** Returns the encoded size of the request and this reply together. */
-    int bytesWith(GroupReply reply) {
-        GroupCodec.encode(writer, correlationId, reply);
-        return requestBytes + writer.length();
+    /** A sync can wait for long, and the coordinator accounts only for the assignments that it has taken. */
+    void dropAssignments() {
+        if (request instanceof GroupRequest.Sync sync) {
+            request = new GroupRequest.Sync(sync.group(), sync.member(), List.of());
+        }
+    }
+
+    boolean isRead() {
+        return request instanceof GroupRequest.FetchOffsets
+                || request instanceof GroupRequest.Describe
+                || request instanceof GroupRequest.ListGroups;
+    }
+
+    /** Estimates the size of the request and this reply together. */
+    long bytesWith(GroupReply reply) {
+        return requestBytes + reply.estimatedBytes();
     }
 
     void reply(GroupReply reply) {
         if (!replied) {
             replied = true;
             source.onUnparked();
-            Caller caller = source.caller();
-            GroupCodec.encode(
-                    writer, correlationId, caller == null ? reply : GroupAuthorization.filter(caller, request, reply));
-            source.send(writer.buffer(), 0, writer.length());
+            MessageWriter out;
+            try {
+                Caller caller = source.caller();
+                out = reply.estimatedBytes() > SHARED_WRITER_BYTES_MAX ? new MessageWriter() : writer;
+                GroupCodec.encode(
+                        out, correlationId, caller == null ? reply : GroupAuthorization.filter(caller, request, reply));
+            } catch (OutOfMemoryError e) {
+                out = writer;
+                GroupCodec.encode(out, correlationId, OUT_OF_MEMORY);
+            }
+            source.send(out.buffer(), 0, out.length());
         }
     }
 }

@@ -25,15 +25,18 @@ final class GroupPartition {
     private static final long COMMIT_TIMEOUT_NS = 5_000 * MILLISECOND_NS;
     private static final long LOAD_RETRY_NS = 1_000 * MILLISECOND_NS;
     private static final int HELD_BYTES_MAX = 2 << 20;
+    private static final int HELD_BYTES_MIN = 256 << 10;
+    private static final int MEMORY_PER_HELD_BYTE = 32;
 
-    private record Held(GroupExchange exchange, GroupReply reply, int bytes, long endOffset, long deadlineNs) {}
+    private record Held(GroupExchange exchange, GroupReply reply, long bytes, long endOffset, long deadlineNs) {}
 
     private final Lane lane;
     private final LaneContext context;
     private final LanePartition partition;
     private final PartitionLeader leader;
     private final GroupPartitionLog log;
-    private final GroupCoordinator coordinator;
+    private final GroupWarnings warnings;
+    private final long heldBytesMax;
     private final ArrayDeque<GroupExchange> queued = new ArrayDeque<>();
     private final ArrayDeque<Held> held = new ArrayDeque<>();
     /** All requests without a reply: queued, waiting in the coordinator, or held. */
@@ -41,16 +44,26 @@ final class GroupPartition {
     /** The reply to every request until the log is loaded. */
     private @Nullable GroupReply loading;
 
+    private GroupCoordinator coordinator;
     private long loadAtNs;
     private long heldBytes;
 
-    GroupPartition(Lane lane, LaneContext context, LanePartition partition, PartitionLeader leader, LaneFaults faults) {
+    GroupPartition(
+            Lane lane,
+            LaneContext context,
+            LanePartition partition,
+            PartitionLeader leader,
+            GroupPartitionLog log,
+            GroupWarnings warnings) {
         this.lane = lane;
         this.context = context;
         this.partition = partition;
         this.leader = leader;
-        log = new GroupPartitionLog(lane, partition, faults, context);
-        coordinator = new GroupCoordinator(partition.leaderEpoch(), context.groups(), log);
+        this.log = log;
+        this.warnings = warnings;
+        coordinator = new GroupCoordinator(partition.leaderEpoch(), context.groups(), log, warnings);
+        long share = context.groups().memory().limitBytes() / MEMORY_PER_HELD_BYTE;
+        heldBytesMax = Math.max(HELD_BYTES_MIN, Math.min(HELD_BYTES_MAX, share));
         loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");
         loadAtNs = lane.nowNs();
     }
@@ -73,14 +86,39 @@ final class GroupPartition {
             GroupExchange exchange = queued.remove();
             if (loading != null) {
                 send(exchange, loading);
-            } else if (heldBytes >= HELD_BYTES_MAX && !(exchange.request instanceof GroupRequest.Heartbeat)) {
+            } else if (heldBytes >= heldBytesMax && !(exchange.request instanceof GroupRequest.Heartbeat)) {
                 send(exchange, error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "too many requests wait for replication"));
             } else if (!isLeased(exchange.request)) {
                 send(exchange, leaseLost());
             } else {
-                coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
+                handle(exchange);
             }
         }
+    }
+
+    private void handle(GroupExchange exchange) {
+        try {
+            coordinator.handle(exchange.request, reply -> hold(exchange, reply), nowMs());
+            exchange.dropAssignments();
+        } catch (OutOfMemoryError e) {
+            if (exchange.isRead()) {
+                warnings.onAllocationFailed(number(), e);
+                send(exchange, GroupExchange.OUT_OF_MEMORY);
+            } else {
+                reload(e);
+            }
+        }
+    }
+
+    /** A change may be half done, so the groups are loaded again as after a failover. */
+    private void reload(OutOfMemoryError cause) {
+        coordinator.close();
+        coordinator = coordinator.successor();
+        log.rewind();
+        loading = GroupExchange.OUT_OF_MEMORY;
+        loadAtNs = lane.nowNs() + LOAD_RETRY_NS;
+        failOpen(GroupExchange.OUT_OF_MEMORY);
+        warnings.onAllocationFailed(number(), cause);
     }
 
     private void hold(GroupExchange exchange, GroupReply reply) {
@@ -90,7 +128,7 @@ final class GroupPartition {
                 || reply.code() == ErrorCode.MEMBER_ID_REQUIRED) {
             send(exchange, reply);
         } else {
-            int bytes = exchange.bytesWith(reply);
+            long bytes = exchange.bytesWith(reply);
             heldBytes += bytes;
             held.add(new Held(exchange, reply, bytes, partition.log.logEndOffset(), lane.nowNs() + COMMIT_TIMEOUT_NS));
         }
@@ -128,6 +166,14 @@ final class GroupPartition {
     }
 
     void onTime(long nowNs) {
+        try {
+            runTimers(nowNs);
+        } catch (OutOfMemoryError e) {
+            reload(e);
+        }
+    }
+
+    private void runTimers(long nowNs) {
         if (loading != null) {
             load(nowNs);
         } else if (nowMs() >= coordinator.deadlineMs()) {
@@ -158,10 +204,15 @@ final class GroupPartition {
 
     /** Makes the senders of all open requests look for the next coordinator. */
     void close() {
+        coordinator.close();
+        failOpen(error(ErrorCode.NOT_COORDINATOR, "the broker is no longer the coordinator"));
+    }
+
+    private void failOpen(GroupReply reply) {
         queued.clear();
         held.clear();
-        GroupReply moved = error(ErrorCode.NOT_COORDINATOR, "the broker is no longer the coordinator");
-        List.copyOf(open).forEach(exchange -> send(exchange, moved));
+        heldBytes = 0;
+        List.copyOf(open).forEach(exchange -> send(exchange, reply));
     }
 
     private void send(GroupExchange exchange, GroupReply reply) {

@@ -15,7 +15,6 @@ import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,12 +37,13 @@ final class GroupPartitionLog implements GroupLog {
     private final LaneFaults faults;
     private final EpochClock clock;
     private final int batchBytesMax;
-    private @Nullable BatchBuilder builder;
-    private long builderBytes;
+    private final GroupBatchMemory memory;
     private long loadedTo;
     private int skipped;
 
-    GroupPartitionLog(Lane lane, LanePartition partition, LaneFaults faults, LaneContext context) {
+    GroupPartitionLog(
+            Lane lane, LanePartition partition, LaneFaults faults, LaneContext context, GroupBatchMemory memory) {
+        this.memory = memory;
         this.lane = lane;
         this.partition = partition;
         this.faults = faults;
@@ -79,6 +79,11 @@ final class GroupPartitionLog implements GroupLog {
         return loadedTo >= endOffset;
     }
 
+    /** Makes the next slice the first. */
+    void rewind() {
+        loadedTo = 0;
+    }
+
     private void replay(RecordBatch batch, GroupCoordinator coordinator) {
         batch.ensureValid();
         RecordCursor records = batch.records();
@@ -111,7 +116,7 @@ final class GroupPartitionLog implements GroupLog {
         }
         int appended = 0;
         while (appended < entries.size()) {
-            BatchBuilder batch = emptyBatch(bytes);
+            BatchBuilder batch = memory.take(bytes, batchBytesMax);
             long timestamp = Math.max(0, clock.time());
             for (Entry entry : entries.subList(appended, entries.size())) {
                 if (!batch.hasRoomFor(entry.key().length, valueLength(entry))) {
@@ -135,16 +140,6 @@ final class GroupPartitionLog implements GroupLog {
             appended += batch.recordCount();
         }
         return new Result(appended, GroupReply.OK);
-    }
-
-    /** Reuses the builder, because its memory is direct. */
-    private BatchBuilder emptyBatch(long wantedBytes) {
-        if (builder == null || builderBytes < Math.min(wantedBytes, batchBytesMax)) {
-            builderBytes = Math.min(2 * wantedBytes, batchBytesMax);
-            builder = new BatchBuilder((int) builderBytes);
-        }
-        builder.reset();
-        return builder;
     }
 
     private static int valueLength(Entry entry) {

@@ -27,6 +27,8 @@ final class GroupService {
     private final Lane lane;
     private final LaneContext context;
     private final LaneFaults faults;
+    private final GroupWarnings warnings;
+    private final GroupBatchMemory batchMemory = new GroupBatchMemory();
     private final MessageWriter writer = new MessageWriter();
     private final List<GroupPartition> led = new ArrayList<>();
 
@@ -34,12 +36,14 @@ final class GroupService {
         this.lane = lane;
         this.context = context;
         this.faults = faults;
+        warnings = new GroupWarnings(context.config().brokerId(), lane::nowNs);
     }
 
     void onRoleChanged(LanePartition partition) {
         PartitionLeader leader = partition.leader;
         if (leader != null && GroupsTopic.hasId(partition.id.topicId())) {
-            led.add(new GroupPartition(lane, context, partition, leader, faults));
+            GroupPartitionLog log = new GroupPartitionLog(lane, partition, faults, context, batchMemory);
+            led.add(new GroupPartition(lane, context, partition, leader, log, warnings));
         }
     }
 

@@ -17,6 +17,11 @@ public record GroupReply(
         List<GroupOffset> offsets) {
     public static final GroupReply OK = of(ErrorCode.NONE, "");
 
+    /** Starts the message of a rejection for lack of memory, which shares its code with other limits. */
+    public static final String FULL = "the coordinator is full";
+
+    private static final int ELEMENT_BYTES = 64;
+
     /** A lane of a broker. */
     public record Location(int brokerId, String host, int port, int lane) {
         public static final Location UNKNOWN = new Location(-1, "", 0, 0);
@@ -48,6 +53,25 @@ public record GroupReply(
 
     public GroupReply withOffsets(List<GroupOffset> newOffsets) {
         return new GroupReply(code, message, coordinator, memberId, groups, members, newOffsets);
+    }
+
+    /** Estimates the size of the reply, in a message or on the heap. */
+    public long estimatedBytes() {
+        long bytes = ELEMENT_BYTES * (2L + groups.size() + members.size() + offsets.size()) + message.length();
+        for (Summary group : groups) {
+            bytes += group.group.length() + group.leaderId.length();
+        }
+        for (Member member : members) {
+            bytes += 2L * member.memberId.length() + member.subscription.length + member.assignment.length;
+        }
+        for (GroupOffset offset : offsets) {
+            bytes += offset.topic().length() + offset.metadata().length();
+        }
+        return bytes;
+    }
+
+    public boolean isCoordinatorFull() {
+        return message.startsWith(FULL);
     }
 
     /** Returns the group of a successful Join, Sync or Describe. */

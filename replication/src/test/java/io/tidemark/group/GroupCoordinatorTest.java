@@ -13,9 +13,14 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +31,25 @@ class GroupCoordinatorTest {
     private static final UUID TOPIC_ID = new UUID(1, 2);
 
     private final List<GroupLog.Entry> log = new ArrayList<>();
-    private GroupSettings settings = GroupSettings.DEFAULT;
+    private final List<String> removed = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private final GroupEvents events = new GroupEvents() {
+        @Override
+        public void onNearlyFull(long usedBytes, long limitBytes) {
+            warnings.add("nearly full");
+        }
+
+        @Override
+        public void onRejected(String reason) {
+            warnings.add(reason);
+        }
+
+        @Override
+        public void onRemoved(String group, long idleMs, boolean isForRoom) {
+            removed.add(group);
+        }
+    };
+    private GroupSettings settings = new GroupSettings(Long.MAX_VALUE, 8 << 20);
     private boolean appendsFail;
     private boolean topicExists = true;
     private int epoch;
@@ -170,6 +193,7 @@ class GroupCoordinatorTest {
         assertEquals(List.of(1L), committed());
         advance(HOUR_MS);
         assertEquals(List.of(), committed());
+        assertEquals(List.of("g"), removed);
     }
 
     @Test
@@ -188,18 +212,155 @@ class GroupCoordinatorTest {
 
     @Test
     void shouldServeExistingGroupsAtTheMemoryLimit() {
-        settings = new GroupSettings(Long.MAX_VALUE, 1 << 20);
-        coordinator = load();
-        List<GroupOffset> offsets = commit(Membership.NONE, 1).offsets();
+        restart(1 << 20);
         ok(commit(Membership.NONE, 1));
-        for (int i = 0; i < 1000; i++) {
-            done(send(new GroupRequest.Commit("g" + i, Membership.NONE, offsets)));
-        }
-        var another = new GroupRequest.Commit("h", Membership.NONE, offsets);
-        expect(ErrorCode.GROUP_MAX_SIZE_REACHED, another);
+        fill("old");
+        assertEquals("nearly full", warnings.get(0));
+        String message = expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("h")).message();
+        assertTrue(message.startsWith(GroupReply.FULL) && message.contains("group.memory.bytes"), message);
+        assertEquals(message, warnings.get(warnings.size() - 1));
+        assertEquals(2, settings.memory().rejections());
+
         ok(commit(stable(""), 2));
-        IntStream.range(0, 5).forEach(i -> ok(new GroupRequest.Delete("g" + i)));
-        ok(another);
+        IntStream.range(0, 5).forEach(i -> ok(new GroupRequest.Delete("old" + i)));
+        ok(commitTo("h"));
+        coordinator.close();
+        assertEquals(0, settings.memory().usedBytes());
+    }
+
+    @Test
+    void shouldRemoveOnlyGroupsThatWereIdleForAWeekAndOnlyForRoom() {
+        restart(1 << 20);
+        ok(commit(Membership.NONE, 1));
+        ok(commitTo("oldest"));
+        advance(2 * HOUR_MS);
+        int old = fill("old");
+        for (int day = 0; day < 7; day++) {
+            expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("new"));
+            // Each coordinator has another clock, and continues the idle times of the one before.
+            nowMs = (day % 2 == 0 ? 1000 : -1000) * HOUR_MS;
+            restart(1 << 20);
+            ok(commit(Membership.NONE, 1));
+            advance(24 * HOUR_MS);
+        }
+        restart(1 << 20);
+        advance(HOUR_MS);
+        assertEquals(List.of(), removed);
+
+        ok(commitTo("new"));
+        assertEquals("oldest", removed.get(0));
+        assertTrue(removed.size() < old / 10, removed::toString);
+        fill("next");
+        assertEquals(old + 1, removed.size());
+        assertEquals(old + 1, settings.memory().removals());
+        restart(1 << 20);
+        assertEquals(List.of(1L), committed());
+        expect(ErrorCode.GROUP_ID_NOT_FOUND, new GroupRequest.Describe("oldest"));
+    }
+
+    @Test
+    void shouldRemoveAbandonedGroupsWhenAnotherCoordinatorLacksRoom() {
+        ok(commitTo("old"));
+        advance(IdleTime.ABANDONED_MS);
+        settings.memory().onRejected();
+        advance(HOUR_MS);
+        assertEquals(List.of("old"), removed);
+    }
+
+    @Test
+    void shouldRebalanceBesideFloodsAndReturnTheirMemory() {
+        restart(1 << 20);
+        Membership member = stable("");
+        ok(commit(member, 1));
+        int groups = fill("flood");
+        long usedBytes = settings.memory().usedBytes();
+        List<IntFunction<GroupRequest>> floods = List.of(
+                i -> floodJoin("flood0", "", 0),
+                i -> floodJoin("flood1", "member" + i, 100),
+                i -> floodJoin("flood" + i % groups, "large" + i, 100_000),
+                i -> floodJoin("new" + i, "member", 1000),
+                i -> floodJoin("flood" + i % groups, "small" + i, 0));
+        for (IntFunction<GroupRequest> flood : floods) {
+            IntStream.range(0, 2000)
+                    .mapToObj(flood)
+                    .forEach(request -> coordinator.handle(request, reply -> {}, nowMs));
+            assertTrue(settings.memory().usedBytes() <= 1 << 20);
+
+            var joining = send(join("", "second", "range"));
+            member = membership(ok(join(member.memberId(), "", "range")), "");
+            ok(sync(member, membership(done(joining), "second")));
+            ok(commit(member, 2));
+            ok(new GroupRequest.Leave("g", "", "second"));
+            member = membership(ok(join(member.memberId(), "", "range")), "");
+            ok(sync(member, member));
+        }
+        IntStream.range(0, 3).forEach(i -> advance(HOUR_MS));
+        assertTrue(settings.memory().usedBytes() <= usedBytes + (long) groups * "consumer".length());
+    }
+
+    @Test
+    void shouldAdmitNewGroupsBesideOneThatTakesAllItCan() {
+        restart(1 << 20);
+        ok(commitTo("greedy"));
+        for (int i = 0; i < 100; i++) {
+            coordinator.handle(floodJoin("greedy", "member" + i, 20_000), reply -> {}, nowMs);
+        }
+        assertTrue(settings.memory().rejections() > 0);
+        ok(commit(stable(""), 1));
+    }
+
+    @Test
+    void shouldServeGroupsThatWereLoadedAboveTheLimit() {
+        restart(16 << 20);
+        ok(commit(Membership.NONE, 1));
+        int groups = fill("old");
+        restart(1 << 20);
+
+        assertTrue(settings.memory().usedBytes() > 1 << 20);
+        assertEquals(groups + 1, ok(new GroupRequest.ListGroups(0)).groups().size());
+        Membership member = stable("");
+        ok(new GroupRequest.Commit("g", member, List.of(new GroupOffset("u", new UUID(3, 4), 0, 7, -1, ""))));
+        assertEquals(List.of(1L, 7L), committed());
+        expect(ErrorCode.GROUP_MAX_SIZE_REACHED, commitTo("new"));
+    }
+
+    @Test
+    void shouldKeepAnyOffsetsExactly() {
+        long seed = Long.getLong("seed", System.nanoTime());
+        Random random = new Random(seed);
+        long[] numbers = {-2, -1, 0, 125, 126, Integer.MIN_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE};
+        Map<Integer, GroupOffset> expected = new HashMap<>();
+        for (int i = 0; i < 3000; i++) {
+            int partition = random.nextBoolean() ? random.nextInt(300) : Integer.MAX_VALUE - random.nextInt(3);
+            GroupOffset offset = new GroupOffset(
+                    "t",
+                    TOPIC_ID,
+                    partition,
+                    Math.max(-2, numbers[random.nextInt(numbers.length)]),
+                    (int) numbers[random.nextInt(numbers.length)],
+                    "é".repeat(random.nextInt(3) * 60));
+            ok(new GroupRequest.Commit("g", Membership.NONE, List.of(offset)));
+            expected.put(partition, offset);
+            if (random.nextInt(3) == 0) {
+                ok(new GroupRequest.DeleteOffsets("g", List.of(expected.remove(partition))));
+            }
+        }
+        long usedBytes = settings.memory().usedBytes();
+        restart(8 << 20);
+
+        String replay = "replay with -Dseed=" + seed;
+        assertEquals(
+                Set.copyOf(expected.values()),
+                Set.copyOf(ok(new GroupRequest.FetchOffsets("g")).offsets()),
+                replay);
+        assertEquals(usedBytes, settings.memory().usedBytes(), replay);
+    }
+
+    @Test
+    void shouldNotRepeatMemberIdsAfterAReloadInTheSameEpoch() {
+        String before = newId();
+        coordinator = coordinator.successor();
+        assertNotEquals(before, newId());
     }
 
     @Test
@@ -219,16 +380,44 @@ class GroupCoordinatorTest {
     }
 
     private GroupCoordinator load() {
-        GroupCoordinator next = new GroupCoordinator(++epoch, settings, entries -> {
-            if (appendsFail) {
-                return new GroupLog.Result(0, GroupReply.of(ErrorCode.COORDINATOR_NOT_AVAILABLE, ""));
-            }
-            log.addAll(entries);
-            return new GroupLog.Result(entries.size(), GroupReply.OK);
-        });
+        GroupCoordinator next = new GroupCoordinator(
+                ++epoch,
+                settings,
+                entries -> {
+                    if (appendsFail) {
+                        return new GroupLog.Result(0, GroupReply.of(ErrorCode.COORDINATOR_NOT_AVAILABLE, ""));
+                    }
+                    log.addAll(entries);
+                    return new GroupLog.Result(entries.size(), GroupReply.OK);
+                },
+                events);
         log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;
+    }
+
+    private void restart(long memoryBytes) {
+        settings = new GroupSettings(Long.MAX_VALUE, memoryBytes);
+        coordinator = load();
+    }
+
+    /** Adds groups until one is rejected, and returns their number. */
+    private int fill(String prefix) {
+        int count = 0;
+        while (done(send(commitTo(prefix + count))).code() == ErrorCode.NONE) {
+            count++;
+        }
+        return count;
+    }
+
+    private static GroupRequest commitTo(String group) {
+        return new GroupRequest.Commit(
+                group, Membership.NONE, commit(Membership.NONE, 1).offsets());
+    }
+
+    private static GroupRequest floodJoin(String group, String instanceId, int subscriptionBytes) {
+        var protocols = List.of(new GroupRequest.Entry("range", new byte[subscriptionBytes]));
+        return new GroupRequest.Join(group, "", instanceId, "", SESSION_MS, REBALANCE_MS, "consumer", protocols);
     }
 
     private void advance(long ms) {

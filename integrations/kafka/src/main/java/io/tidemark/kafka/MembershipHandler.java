@@ -55,7 +55,7 @@ final class MembershipHandler {
 
     private static JoinGroupResponseData joined(GroupReply reply) {
         JoinGroupResponseData response = new JoinGroupResponseData()
-                .setErrorCode(KafkaErrors.ofGroup(reply.code()).code());
+                .setErrorCode(KafkaErrors.ofGroup(rebalanceCode(reply)).code());
         if (reply.code() == ErrorCode.NONE) {
             GroupReply.Summary group = reply.group();
             response.setGenerationId(group.generation())
@@ -73,6 +73,11 @@ final class MembershipHandler {
         return response;
     }
 
+    /** Clients report GROUP_MAX_SIZE_REACHED as too many members, and stop. With this code they wait for room. */
+    private static ErrorCode rebalanceCode(GroupReply reply) {
+        return reply.isCoordinatorFull() ? ErrorCode.COORDINATOR_NOT_AVAILABLE : reply.code();
+    }
+
     void sync(SyncGroupRequestData request, KafkaCall call) {
         GroupRequest sync = new GroupRequest.Sync(
                 request.groupId(),
@@ -82,7 +87,7 @@ final class MembershipHandler {
                         .toList());
         router.send(call, sync, reply -> {
             SyncGroupResponseData response = new SyncGroupResponseData()
-                    .setErrorCode(memberError(reply.code()).code());
+                    .setErrorCode(memberError(rebalanceCode(reply)).code());
             if (reply.code() == ErrorCode.NONE) {
                 response.setProtocolType(reply.group().protocolType())
                         .setProtocolName(reply.group().protocol())

@@ -62,7 +62,10 @@ final class OffsetChangeHandler {
         GroupRequest.Membership member = GroupRouter.membership(
                 request.memberId(), request.groupInstanceId(), request.generationIdOrMemberEpoch());
         router.send(call, new GroupRequest.Commit(request.groupId(), member, selection.offsets()), reply -> {
-            Errors error = KafkaErrors.ofGroup(reply.code());
+            // Kafka's reply has no message, and the text of the native code would blame the group's size.
+            Errors error = reply.isCoordinatorFull() && !reply.code().retriable()
+                    ? Errors.THROTTLING_QUOTA_EXCEEDED
+                    : KafkaErrors.ofGroup(reply.code());
             response.topics().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .filter(at -> at.errorCode() == Errors.NONE.code() || error == Errors.GROUP_AUTHORIZATION_FAILED)

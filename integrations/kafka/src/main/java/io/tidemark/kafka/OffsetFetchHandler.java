@@ -47,9 +47,19 @@ final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestData> {
             } else if (request.topics() == null) {
                 call.reply(all(reply.offsets()));
             } else {
-                replyWhenCurrent(wanted, reply.offsets(), call);
+                replyWhenCurrent(wanted, relevant(wanted, reply.offsets()), call);
             }
         });
+    }
+
+    /** The reply may have to wait, and a small request must not hold all offsets of a large group meanwhile. */
+    private static List<GroupOffset> relevant(Map<String, Set<Integer>> wanted, List<GroupOffset> offsets) {
+        Set<UUID> seen = new HashSet<>();
+        // Any offset of a topic shows whether the topic is hidden or unknown.
+        return offsets.stream()
+                .filter(at -> seen.add(at.topicId())
+                        || wanted.getOrDefault(at.topic(), Set.of()).contains(at.partition()))
+                .toList();
     }
 
     /** Older Java consumers treat COORDINATOR_NOT_AVAILABLE as fatal here. */
