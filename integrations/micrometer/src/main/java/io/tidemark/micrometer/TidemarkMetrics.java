@@ -8,6 +8,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.metrics.Metric;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +28,13 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkMetrics.class);
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(5);
 
+    /** A meter takes about 1 KiB, so the few names that have many series stay within a tenth of the heap. */
+    private static final long HEAP_BYTES_PER_SERIES_OF_A_NAME = 64 * 1024;
+
     private final Supplier<List<Metric>> source;
     private final Tags tags;
     private final long intervalNs;
+    private final int seriesPerNameMax;
     private final Map<MeterRegistry, RegistryMeters> registries = new HashMap<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "tidemark-micrometer");
@@ -37,15 +42,33 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
         return thread;
     });
     private boolean isFailing;
+    private boolean hasWarnedOfLimit;
 
     /**
-     * Creates a binder.
+     * Creates a binder that registers one series of each name for every 64 KiB of the maximum heap.
      *
      * @param source {@code broker::metrics} or {@code client::metrics}
      * @param tags added to every meter; they must differ between the brokers, and between the clients, of a registry
      * @param interval the time between snapshots
      */
     public TidemarkMetrics(Supplier<List<Metric>> source, Iterable<Tag> tags, Duration interval) {
+        this(source, tags, interval, (int)
+                Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SERIES_OF_A_NAME));
+    }
+
+    /**
+     * Creates a binder with a limit on its meters.
+     *
+     * @param source {@code broker::metrics} or {@code client::metrics}
+     * @param tags added to every meter
+     * @param interval the time between snapshots
+     * @param seriesPerNameMax the gauge {@code tidemark.series.omitted} counts the series of a name beyond this number
+     */
+    public TidemarkMetrics(Supplier<List<Metric>> source, Iterable<Tag> tags, Duration interval, int seriesPerNameMax) {
+        if (seriesPerNameMax <= 0) {
+            throw new IllegalArgumentException("the limit must be positive: seriesPerNameMax=" + seriesPerNameMax);
+        }
+        this.seriesPerNameMax = seriesPerNameMax;
         this.source = Objects.requireNonNull(source, "source");
         this.tags = Tags.of(tags);
         this.intervalNs = TimeUnit.NANOSECONDS.convert(interval);
@@ -87,9 +110,35 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     /** Updates the meters now, without waiting for the interval. */
     public synchronized void refresh() {
         if (!registries.isEmpty()) {
-            List<Metric> snapshot = source.get();
+            List<Metric> snapshot = limit(source.get());
             registries.values().forEach(meters -> meters.update(snapshot));
         }
+    }
+
+    private List<Metric> limit(List<Metric> snapshot) {
+        List<Metric> kept = new ArrayList<>();
+        Map<String, Integer> counts = new HashMap<>();
+        for (Metric metric : snapshot) {
+            if (counts.merge(metric.name(), 1, Integer::sum) <= seriesPerNameMax) {
+                kept.add(metric);
+            }
+        }
+        int omitted = snapshot.size() - kept.size();
+        if (omitted > 0) {
+            String help = "Series without a meter, because their name has too many";
+            kept.add(new Metric("series.omitted", help, Metric.Type.GAUGE, Map.of(), omitted, null));
+            if (!hasWarnedOfLimit) {
+                hasWarnedOfLimit = true;
+                counts.values().removeIf(count -> count <= seriesPerNameMax);
+                LOG.warn(
+                        "some series get no meter: series={}, seriesPerNameMax={}, tags={}; pass a higher limit to"
+                                + " TidemarkMetrics, or scrape the broker's /metrics",
+                        counts,
+                        seriesPerNameMax,
+                        tags);
+            }
+        }
+        return kept;
     }
 
     /** An exception would end the schedule. Only the first of consecutive failures is logged. */
@@ -97,7 +146,7 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
         try {
             refresh();
             isFailing = false;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             if (!isFailing) {
                 LOG.warn("cannot update the meters; retrying at each interval: tags={}", tags, e);
             }

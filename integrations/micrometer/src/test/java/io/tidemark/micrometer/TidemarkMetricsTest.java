@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,21 @@ class TidemarkMetricsTest {
             assertEquals(2, registry.get("tidemark.c").functionCounter().count());
         }
         assertThrows(IllegalStateException.class, () -> binder.bindTo(registry));
+    }
+
+    @Test
+    void shouldLimitTheMetersOfEachNameAndCountTheRest() {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        List<Metric> snapshot = IntStream.rangeClosed(0, 10)
+                .mapToObj(i -> new Metric(i < 10 ? "many" : "one", "", Metric.Type.GAUGE, Map.of("i", "" + i), i, null))
+                .toList();
+        try (TidemarkMetrics binder = new TidemarkMetrics(() -> snapshot, Tags.empty(), Duration.ofDays(1), 3)) {
+            binder.bindTo(registry);
+
+            assertEquals(3, registry.get("tidemark.many").gauges().size());
+            assertEquals(10, registry.get("tidemark.one").gauge().value());
+            assertEquals(7, registry.get("tidemark.series.omitted").gauge().value());
+        }
     }
 
     private Broker start() {
