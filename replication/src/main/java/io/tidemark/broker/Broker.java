@@ -45,7 +45,7 @@ public final class Broker implements AutoCloseable {
         this.lifecycle = lifecycle;
         this.monitor = monitor;
         this.sampler = new ClusterSampler(
-                config.brokerId(),
+                config,
                 lifecycle.metrics()::image,
                 this::client,
                 task -> SystemSeams.newThread(BrokerAgents.threadName(config, "sampler"), task),

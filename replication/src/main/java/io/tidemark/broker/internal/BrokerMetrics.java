@@ -75,8 +75,7 @@ public final class BrokerMetrics {
         }
         addLeaderships(snapshot, led.values());
         agents.lanes().forEach(lane -> lane.addMetrics(snapshot, image, led));
-        addGroups(snapshot, image, led.keySet(), sampler);
-        return snapshot.build();
+        return withGroups(snapshot, image, led.keySet(), sampler);
     }
 
     private static void addLeaderships(SnapshotBuilder snapshot, Collection<PartitionState> led) {
@@ -91,31 +90,13 @@ public final class BrokerMetrics {
         snapshot.add(MetricName.PARTITIONS_UNDER_MIN_ISR, underMinIsr);
     }
 
-    /** The sample may be older than a change of coordinator or the deletion of a topic. */
-    private static void addGroups(
+    private List<Metric> withGroups(
             SnapshotBuilder snapshot, ClusterImage image, Set<PartitionId> led, ClusterSampler sampler) {
         Set<Integer> coordinated = led.stream()
                 .filter(id -> GroupsTopic.hasId(id.topicId()))
                 .map(PartitionId::partition)
                 .collect(Collectors.toSet());
-        if (coordinated.isEmpty()) {
-            return;
-        }
-        for (ClusterSample.Group group : sampler.latestOfOwnGroups().groups()) {
-            if (coordinated.contains(GroupsTopic.partitionOf(group.id()))) {
-                snapshot.add(MetricName.GROUP_MEMBERS, group.members(), group.id());
-                group.offsets().stream()
-                        .filter(offset -> image.partition(offset.partition()).isPresent())
-                        .forEach(offset -> addOffset(snapshot, group.id(), offset));
-            }
-        }
-    }
-
-    private static void addOffset(SnapshotBuilder snapshot, String group, ClusterSample.Offset offset) {
-        int partition = offset.partition().partition();
-        snapshot.add(MetricName.GROUP_COMMITTED_OFFSET, offset.committed(), group, offset.topic(), partition);
-        if (offset.lag() != ClusterSample.UNKNOWN) {
-            snapshot.add(MetricName.GROUP_LAG_RECORDS, offset.lag(), group, offset.topic(), partition);
-        }
+        ClusterSample sample = coordinated.isEmpty() ? ClusterSample.NONE : sampler.latestOfOwnGroups();
+        return new GroupSeries(snapshot.build(), sample, image, coordinated);
     }
 }

@@ -12,15 +12,32 @@ import java.util.Map;
  * @param replicaLags the lag of each partition's slowest follower, where the leader reported it
  * @param groups ordered by id
  * @param hasAllGroups false if a coordinator did not reply
+ * @param unsampledGroups the number of groups for which the sample had no memory
  */
 public record ClusterSample(
         long timeMs,
         Map<PartitionId, Long> highWatermarks,
         Map<PartitionId, Long> replicaLags,
         List<Group> groups,
-        boolean hasAllGroups) {
-    public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), List.of(), false);
+        boolean hasAllGroups,
+        int unsampledGroups) {
+    public static final ClusterSample NONE = new ClusterSample(0, Map.of(), Map.of(), List.of(), false, 0);
     public static final long UNKNOWN = -1;
+
+    private static final long GROUP_BYTES = 200;
+    private static final long PARTITION_BYTES = 200;
+
+    /** Estimates the sample's memory. */
+    public long heapBytes() {
+        return highWatermarks.size() * PARTITION_BYTES
+                + groups.stream()
+                        .mapToLong(group -> groupBytes(group.id, group.offsets.size()))
+                        .sum();
+    }
+
+    static long groupBytes(String id, int offsets) {
+        return GROUP_BYTES + id.length() + offsets * SampledOffsets.OFFSET_BYTES;
+    }
 
     /** A group, without its offsets in deleted topics. */
     public record Group(String id, String state, int coordinator, int members, List<Offset> offsets) {}

@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.internal.ClusterReader;
 import io.tidemark.controller.ClusterImage;
@@ -23,6 +24,11 @@ public final class ClusterSampler {
     private static final long PAUSE_MIN_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Adds about a second for each MiB of the sample, which limits the sampler's load on the coordinators. */
+    private static final long PAUSE_PER_BYTE_NS = 1_000;
+
+    private static final long PAUSE_EXTRA_MAX_NS = TimeUnit.SECONDS.toNanos(8);
+
     /** Longer than any usual scrape interval. */
     private static final long OWN_GROUPS_WANTED_NS = TimeUnit.MINUTES.toNanos(10);
 
@@ -30,6 +36,7 @@ public final class ClusterSampler {
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     private final int brokerId;
+    private final long groupsBytesMax;
     private final Supplier<ClusterImage> image;
     private final Supplier<Client> clients;
     private final ThreadFactory threads;
@@ -45,13 +52,14 @@ public final class ClusterSampler {
     private boolean isClosed;
 
     public ClusterSampler(
-            int brokerId,
+            BrokerConfig config,
             Supplier<ClusterImage> image,
             Supplier<Client> clients,
             ThreadFactory threads,
             NanoClock clock,
             EpochClock wallClock) {
-        this.brokerId = brokerId;
+        this.brokerId = config.brokerId();
+        this.groupsBytesMax = config.groupMemoryBytes() / 2;
         this.image = image;
         this.clients = clients;
         this.threads = threads;
@@ -91,7 +99,7 @@ public final class ClusterSampler {
             try {
                 do {
                     sample(ClusterReader.of(client));
-                } while (pause());
+                } while (pause(Math.min(PAUSE_EXTRA_MAX_NS, ofOwnGroups.heapBytes() * PAUSE_PER_BYTE_NS)));
             } finally {
                 client.close(Duration.ZERO);
             }
@@ -108,18 +116,18 @@ public final class ClusterSampler {
 
     private void sample(ClusterReader cluster) {
         boolean wantsCluster = isClusterWanted();
-        SampleReader reader = new SampleReader(cluster, image.get(), wallClock.time());
+        SampleReader reader = new SampleReader(cluster, image.get(), wallClock.time(), groupsBytesMax);
         ClusterSample sample = wantsCluster ? reader.readCluster() : reader.readGroupsOf(brokerId);
         ofCluster = wantsCluster ? sample : ClusterSample.NONE;
         ofOwnGroups = sample;
     }
 
     /** Waits until the next sample is due, and returns whether it is still wanted. */
-    private synchronized boolean pause() throws InterruptedException {
+    private synchronized boolean pause(long extraNs) throws InterruptedException {
         long startNs = clock.nanoTime();
         while (!isClosed) {
             long nowNs = clock.nanoTime();
-            long leftNs = startNs + (wasRequested ? PAUSE_MIN_NS : PAUSE_MAX_NS) - nowNs;
+            long leftNs = startNs + extraNs + (wasRequested ? PAUSE_MIN_NS : PAUSE_MAX_NS) - nowNs;
             if (leftNs <= 0) {
                 wasRequested = false;
                 return isClusterWanted() || ownGroupsWantedUntilNs - nowNs > 0;

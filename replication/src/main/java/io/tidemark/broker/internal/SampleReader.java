@@ -9,6 +9,7 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupsTopic;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads one {@link ClusterSample}. Blocks for a few seconds if brokers do not reply. */
 final class SampleReader {
@@ -24,7 +26,14 @@ final class SampleReader {
     private final ClusterImage image;
     private final long timeMs;
 
-    SampleReader(ClusterReader cluster, ClusterImage image, long timeMs) {
+    // Written by the client's thread while this one waits for the groups.
+    private final Map<PartitionId, SampledOffsets.Partition> consumed = new HashMap<>();
+    private final List<ClusterSample.Group> groups = new ArrayList<>();
+    private long bytesLeft;
+
+    /** Groups are read until they fill {@code groupsBytesMax}. */
+    SampleReader(ClusterReader cluster, ClusterImage image, long timeMs, long groupsBytesMax) {
+        this.bytesLeft = groupsBytesMax;
         this.cluster = cluster;
         this.image = image;
         this.timeMs = timeMs;
@@ -53,21 +62,21 @@ final class SampleReader {
                 .map(PartitionId::partition)
                 .toList();
         // Commits are read first, so that they are not ahead of the high watermarks.
-        ClusterReader.Groups found = cluster.groups(online);
+        ClusterReader.Groups found = cluster.groups(online, this::add);
         Set<PartitionId> wanted = new HashSet<>(partitions);
-        found.descriptions().forEach(group -> group.offsets().forEach(offset -> wanted.add(idOf(offset))));
+        wanted.addAll(consumed.keySet());
         ClusterReader.Progress<PartitionId> progress = progress(wanted);
         Map<PartitionId, Long> highWatermarks = progress.highWatermarks();
-        List<ClusterSample.Group> groups = found.descriptions().stream()
-                .map(group -> withLag(group, highWatermarks))
-                .sorted(Comparator.comparing(ClusterSample.Group::id))
-                .toList();
+        consumed.forEach(
+                (id, partition) -> partition.highWatermark = highWatermarks.getOrDefault(id, ClusterSample.UNKNOWN));
+        groups.sort(Comparator.comparing(ClusterSample.Group::id));
         return new ClusterSample(
                 timeMs,
                 highWatermarks,
                 progress.replicaLags(),
-                groups,
-                found.isComplete() && online.size() == coordinators.size());
+                List.copyOf(groups),
+                found.isComplete() && online.size() == coordinators.size(),
+                found.unread());
     }
 
     private ClusterReader.Progress<PartitionId> progress(Set<PartitionId> partitions) {
@@ -81,29 +90,38 @@ final class SampleReader {
         return cluster.progress(names);
     }
 
-    private ClusterSample.Group withLag(GroupReply description, Map<PartitionId, Long> highWatermarks) {
-        List<ClusterSample.Offset> offsets = new ArrayList<>();
+    /** Keeps a compact form of the group, and returns whether there is room for another. */
+    private boolean add(GroupReply description) {
+        SampledOffsets.Partition[] partitions =
+                new SampledOffsets.Partition[description.offsets().size()];
+        long[] committed = new long[partitions.length];
+        int count = 0;
         for (GroupOffset offset : description.offsets()) {
-            if (offset.offset() < 0) {
-                continue;
+            SampledOffsets.Partition partition = offset.offset() < 0 ? null : partitionOf(offset);
+            if (partition != null) {
+                partitions[count] = partition;
+                committed[count++] = offset.offset();
             }
-            PartitionId id = idOf(offset);
-            Long end = highWatermarks.get(id);
-            long lag = end == null ? ClusterSample.UNKNOWN : Math.max(0, end - offset.offset());
-            image.topic(id.topicId())
-                    .ifPresent(topic -> offsets.add(new ClusterSample.Offset(topic.name(), id, offset.offset(), lag)));
         }
         GroupReply.Summary group = description.group();
-        return new ClusterSample.Group(
+        groups.add(new ClusterSample.Group(
                 group.group(),
                 group.state(),
                 description.coordinator().brokerId(),
                 description.members().size(),
-                List.copyOf(offsets));
+                new SampledOffsets(Arrays.copyOf(partitions, count), Arrays.copyOf(committed, count))));
+        bytesLeft -= ClusterSample.groupBytes(group.group(), count);
+        return bytesLeft > 0;
     }
 
-    private static PartitionId idOf(GroupOffset offset) {
-        return new PartitionId(offset.topicId(), offset.partition());
+    /** Returns null if the partition does not exist. */
+    private SampledOffsets.@Nullable Partition partitionOf(GroupOffset offset) {
+        return consumed.computeIfAbsent(
+                new PartitionId(offset.topicId(), offset.partition()),
+                id -> image.topic(id.topicId())
+                        .filter(topic -> id.partition() < topic.partitions())
+                        .map(topic -> new SampledOffsets.Partition(topic.name(), id))
+                        .orElse(null));
     }
 
     private boolean isOnline(PartitionId id) {

@@ -6,12 +6,20 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.Schema;
-import java.util.Collection;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 
 /**
  * Bulk reads for monitoring. Unlike the admin's, their requests run concurrently, and one that fails leaves only a gap
@@ -19,11 +27,14 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClusterReader {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
+    private static final int DESCRIBES_IN_FLIGHT_MAX = 8;
 
     private final ClientAgent.Context context;
 
-    /** Successful replies to Describe, and whether all coordinators replied. */
-    public record Groups(List<GroupReply> descriptions, boolean isComplete) {}
+    /** Whether all coordinators replied, and how many groups were not asked for because the caller had no room. */
+    public record Groups(boolean isComplete, int unread) {}
+
+    private record Listed(String group, boolean isEmpty, CoordinatorRoute route) {}
 
     /** Values under the keys of their partitions. Brokers of the first release report no replica lag. */
     public record Progress<K>(Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}
@@ -36,30 +47,61 @@ public final class ClusterReader {
         return new ClusterReader(((TidemarkClient) client).context());
     }
 
-    /** Describes the groups in some partitions of the groups topic, which must exist. */
-    public Groups groups(List<Integer> groupsPartitions) {
+    /**
+     * Describes the groups in some partitions of the groups topic, which must exist. Groups with members come first.
+     *
+     * @param sink takes each description on the client's thread, and returns whether it has room for more
+     */
+    public Groups groups(List<Integer> groupsPartitions, Predicate<GroupReply> sink) {
         final Map<CoordinatorRoute, GroupCall> lists = new HashMap<>();
         for (int partition : groupsPartitions) {
             final CoordinatorRoute route = new CoordinatorRoute(context);
             lists.put(route, new GroupCall(new GroupRequest.ListGroups(partition), route, deadlineNs()));
         }
-        final Map<CoordinatorRoute, GroupReply> listed = askAll(lists);
-        listed.values().removeIf(reply -> reply.code() != ErrorCode.NONE);
+        final Map<CoordinatorRoute, GroupReply> replies = askAll(lists);
+        replies.values().removeIf(reply -> reply.code() != ErrorCode.NONE);
+        final boolean isListComplete = replies.size() == lists.size();
+        final List<Listed> listed = new ArrayList<>();
+        replies.forEach((route, reply) -> reply.groups()
+                .forEach(group ->
+                        listed.add(new Listed(group.group(), group.state().equals("Empty"), route))));
+        lists.clear();
+        replies.clear();
+        listed.sort(Comparator.comparing(Listed::isEmpty).thenComparing(Listed::group));
+        final Groups described = describe(listed, sink);
+        return new Groups(isListComplete && described.isComplete, described.unread);
+    }
 
-        final Map<String, GroupCall> describes = new HashMap<>();
-        listed.forEach((route, reply) -> {
-            for (GroupReply.Summary summary : reply.groups()) {
-                describes.put(
-                        summary.group(),
-                        new GroupCall(new GroupRequest.Describe(summary.group()), route, deadlineNs()));
+    private Groups describe(List<Listed> listed, Predicate<GroupReply> sink) {
+        // Each further request to a silent coordinator would wait for its timeout.
+        final Set<CoordinatorRoute> silent = ConcurrentHashMap.newKeySet();
+        final AtomicBoolean hasRoom = new AtomicBoolean(true);
+        final AtomicInteger unread = new AtomicInteger();
+        final ArrayDeque<CompletableFuture<?>> inFlight = new ArrayDeque<>();
+        for (Listed next : listed) {
+            if (inFlight.size() == DESCRIBES_IN_FLIGHT_MAX) {
+                context.agent().await(inFlight.remove());
             }
-        });
-        final Collection<GroupReply> described = askAll(describes).values();
-        return new Groups(
-                described.stream()
-                        .filter(reply -> reply.code() == ErrorCode.NONE)
-                        .toList(),
-                listed.size() == lists.size() && described.size() == describes.size());
+            if (!hasRoom.get()) {
+                unread.incrementAndGet();
+            } else if (!silent.contains(next.route)) {
+                final GroupCall call = new GroupCall(new GroupRequest.Describe(next.group), next.route, deadlineNs());
+                // Only this future is kept, so a reply is garbage as soon as the sink has seen it.
+                inFlight.add(call.result().handle((reply, failure) -> {
+                    if (failure != null) {
+                        silent.add(next.route);
+                    } else if (!hasRoom.get()) {
+                        unread.incrementAndGet();
+                    } else if (reply.code() == ErrorCode.NONE) {
+                        hasRoom.set(sink.test(reply));
+                    }
+                    return true;
+                }));
+                context.agent().execute(() -> context.calls().add(call));
+            }
+        }
+        inFlight.forEach(context.agent()::await);
+        return new Groups(silent.isEmpty(), unread.get());
     }
 
     public <K> Progress<K> progress(Map<K, TopicPartition> partitions) {

@@ -11,7 +11,7 @@ import java.util.Set;
  */
 final class HttpConnections {
     static final int CONNECTIONS_MAX = 128;
-    static final int REPLY_BYTES_MAX = 16 * 1024 * 1024;
+    static final int REPLY_BYTES_MAX = 8 * 1024 * 1024;
 
     /** Smaller replies fit in the socket buffer and are not accounted. */
     private static final int LARGE_REPLY_BYTES = 32 * 1024;
@@ -37,10 +37,18 @@ final class HttpConnections {
 
     /** The new reply is always sent, even if it alone exceeds the limit. */
     void sending(HttpExchange exchange, HttpReply reply) {
-        if (reply.body.length >= LARGE_REPLY_BYTES) {
+        if (reply.length >= LARGE_REPLY_BYTES) {
             while (bytesExcept(reply) > REPLY_BYTES_MAX) {
                 closeOldest(sending.keySet());
             }
+            sending.put(exchange, reply);
+        }
+    }
+
+    /** Makes the connection the last to be closed for memory. */
+    void progressed(HttpExchange exchange) {
+        HttpReply reply = sending.remove(exchange);
+        if (reply != null) {
             sending.put(exchange, reply);
         }
     }
@@ -55,7 +63,7 @@ final class HttpConnections {
         return sending.values().stream()
                 .distinct()
                 .filter(other -> other != reply)
-                .mapToLong(other -> other.body.length)
+                .mapToLong(other -> other.heapBytes)
                 .sum();
     }
 

@@ -1,14 +1,15 @@
 package io.tidemark.transport.http;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
-import io.netty.handler.codec.http.HttpChunkedInput;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -22,18 +23,20 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.handler.stream.ChunkedStream;
-import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.util.concurrent.Future;
-import java.io.ByteArrayInputStream;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One connection, which serves one request. Server thread only. */
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
     private static final int HEADER_BYTES_MAX = 16 * 1024;
     private static final int INPUT_BYTES_MAX = 2 * 1024 * 1024;
     private static final Pattern ORIGIN = Pattern.compile("^https?://[^/]*");
@@ -41,12 +44,17 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     private final SocketChannel channel;
     private final HttpConnections connections;
     private final Function<String, CompletionStage<HttpReply>> routes;
+    private final Executor renderer;
     private boolean hasRequest;
     private boolean isHead;
     private boolean hasReplied;
 
     HttpExchange(
-            SocketChannel channel, HttpConnections connections, Function<String, CompletionStage<HttpReply>> routes) {
+            SocketChannel channel,
+            HttpConnections connections,
+            Function<String, CompletionStage<HttpReply>> routes,
+            Executor renderer) {
+        this.renderer = renderer;
         this.channel = channel;
         this.connections = connections;
         this.routes = routes;
@@ -64,7 +72,6 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
                         new InputLimit(),
                         new HttpRequestDecoder(new HttpDecoderConfig().setMaxHeaderSize(HEADER_BYTES_MAX)),
                         new HttpResponseEncoder(),
-                        new ChunkedWriteHandler(),
                         this);
     }
 
@@ -103,18 +110,53 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
         HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status));
         head.headers()
                 .set("Content-Type", reply.contentType)
-                .set("Content-Length", reply.body.length)
+                .set("Content-Length", reply.length)
                 .set("Content-Security-Policy", reply.securityPolicy)
                 .set("X-Content-Type-Options", "nosniff")
                 .set("Cache-Control", "no-store")
                 .set("Allow", "GET, HEAD")
                 .set("Connection", "close");
         ChannelFuture unused = channel.write(head);
-        // Streaming avoids a copy of the whole body for each slow reader.
-        Object body = isHead
-                ? LastHttpContent.EMPTY_LAST_CONTENT
-                : new HttpChunkedInput(new ChunkedStream(new ByteArrayInputStream(reply.body)));
-        channel.writeAndFlush(body).addListener(sent -> finish(sent.isSuccess()));
+        if (isHead) {
+            sendEnd();
+        } else {
+            sendRest(reply.new Reader(), reply.isStreamed() ? renderer : channel.eventLoop());
+        }
+    }
+
+    /** A chunk is rendered only when the socket has taken the previous one. */
+    private void sendRest(HttpReply.Reader body, Executor reader) {
+        if (!body.hasNext()) {
+            sendEnd();
+            return;
+        }
+        var unused = CompletableFuture.supplyAsync(body::next, reader)
+                .whenCompleteAsync(
+                        (chunk, failure) -> {
+                            if (failure == null) {
+                                sendChunk(chunk, () -> sendRest(body, reader));
+                            } else {
+                                LOG.warn("Cannot complete an HTTP reply: client={}", channel.remoteAddress(), failure);
+                                close();
+                            }
+                        },
+                        channel.eventLoop());
+    }
+
+    private void sendChunk(byte[] chunk, Runnable next) {
+        channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(chunk)))
+                .addListener(sent -> {
+                    if (sent.isSuccess()) {
+                        connections.progressed(this);
+                        next.run();
+                    } else {
+                        close();
+                    }
+                });
+    }
+
+    private void sendEnd() {
+        channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(sent -> finish(sent.isSuccess()));
     }
 
     /** Leaves the close to the client: closing with unread input resets the connection, which can discard the reply. */

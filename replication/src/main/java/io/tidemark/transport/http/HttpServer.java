@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ public final class HttpServer implements Runnable {
     private final HttpAddress address;
     private final Duration timeout;
     private final Function<String, CompletionStage<HttpReply>> routes;
+    private final Executor renderer;
     private final HttpConnections connections = new HttpConnections();
     private final CompletableFuture<InetSocketAddress> bound = new CompletableFuture<>();
     private volatile @Nullable ManualIoEventLoop running;
@@ -38,8 +40,14 @@ public final class HttpServer implements Runnable {
      *
      * @param timeout the lifetime of a connection, which serves one request
      * @param routes maps a path to its reply, without blocking
+     * @param renderer renders the chunks of long replies, so that they do not delay other requests
      */
-    public HttpServer(HttpAddress address, Duration timeout, Function<String, CompletionStage<HttpReply>> routes) {
+    public HttpServer(
+            HttpAddress address,
+            Duration timeout,
+            Function<String, CompletionStage<HttpReply>> routes,
+            Executor renderer) {
+        this.renderer = renderer;
         this.address = address;
         this.timeout = timeout;
         this.routes = routes;
@@ -108,7 +116,7 @@ public final class HttpServer implements Runnable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        new HttpExchange(channel, connections, routes).start(timeout);
+                        new HttpExchange(channel, connections, routes, renderer).start(timeout);
                     }
                 })
                 .bind(local);

@@ -13,16 +13,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class HttpServerTest {
     private static final int LARGE_BYTES = HttpConnections.REPLY_BYTES_MAX / 4;
+    private static final int LINES = 8192;
+    private static final String LINE = "é".repeat(1000) + "\n";
 
     private final List<Socket> sockets = new ArrayList<>();
     private final CompletableFuture<HttpReply> late = new CompletableFuture<>();
     private final Semaphore lateRequests = new Semaphore(0);
+    private final AtomicInteger linesRendered = new AtomicInteger();
+    private volatile int failingLine = -1;
     private HttpServer server;
     private Thread thread;
     private RawHttp http;
@@ -33,7 +39,7 @@ class HttpServerTest {
     }
 
     private void start(Duration timeout) {
-        server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route);
+        server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route, Runnable::run);
         thread = new Thread(server);
         thread.start();
         http = new RawHttp(server.awaitAddress());
@@ -50,12 +56,45 @@ class HttpServerTest {
     }
 
     private CompletionStage<HttpReply> route(String path) {
+        if (path.equals("/lines")) {
+            Iterable<String> lines =
+                    () -> IntStream.range(0, LINES).mapToObj(i -> renderLine()).iterator();
+            return CompletableFuture.completedStage(HttpReply.of(200, "text/plain", lines, 0));
+        }
         if (path.equals("/late")) {
             lateRequests.release();
             return late;
         }
         return CompletableFuture.completedStage(
                 HttpReply.of(200, "text/plain", path.equals("/large") ? "x".repeat(LARGE_BYTES) : path));
+    }
+
+    private String renderLine() {
+        if (linesRendered.incrementAndGet() == failingLine) {
+            throw new OutOfMemoryError("injected");
+        }
+        return LINE;
+    }
+
+    @Test
+    void shouldRenderALongReplyOnlyAsFastAsItIsRead() throws IOException {
+        Socket slow = open(RawHttp.request("/lines"));
+        assertEquals('H', slow.getInputStream().read());
+        assertEquals(LINE.repeat(LINES), http.get("/lines").body());
+
+        // Each reply is rendered once for its length.
+        assertTrue(linesRendered.get() < 3 * LINES + LINES / 2, linesRendered::toString);
+        assertEquals(LINE.repeat(LINES), RawHttp.read(slow).body());
+    }
+
+    @Test
+    void shouldEndOnlyTheReplyWhoseRenderingFails() {
+        failingLine = LINES + LINES / 2;
+        RawHttp.Reply failed = http.get("/lines");
+
+        assertTrue(failed.head().contains("Content-Length: " + LINES * 2001), failed.head());
+        assertTrue(failed.body().length() < LINES * LINE.length());
+        assertEquals(LINE.repeat(LINES), http.get("/lines").body());
     }
 
     private Socket open(String text) throws IOException {
@@ -120,14 +159,17 @@ class HttpServerTest {
     }
 
     @Test
-    void shouldCloseTheOldestSlowReaderAtTheMemoryLimit() throws IOException {
+    void shouldCloseASlowReaderAtTheMemoryLimit() throws IOException {
         for (int i = 0; i < 6; i++) {
             assertEquals('H', open(RawHttp.request("/large")).getInputStream().read());
         }
 
         assertEquals(200, http.get("/").status());
-        assertTrue(RawHttp.read(sockets.get(0)).body().length() < LARGE_BYTES);
-        assertEquals(LARGE_BYTES, RawHttp.read(sockets.get(1)).body().length());
+        int complete = 0;
+        for (Socket socket : sockets) {
+            complete += RawHttp.read(socket).body().length() == LARGE_BYTES ? 1 : 0;
+        }
+        assertEquals(5, complete);
     }
 
     @Test

@@ -8,9 +8,11 @@ import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.ClusterSampler;
+import io.tidemark.broker.internal.GroupSeries;
 import io.tidemark.controller.ClusterImage;
 import io.tidemark.controller.TopicState;
 import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.metrics.Metric;
 import io.tidemark.transport.TransportException;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.HttpReply;
@@ -60,8 +62,8 @@ public final class BrokerHttp {
         this.state = state;
         this.threadFactory = threadFactory;
         configured = HttpAddress.parse(config.httpListen());
-        server = new HttpServer(configured, CONNECTION_TIMEOUT, this::route);
         worker = Executors.newSingleThreadScheduledExecutor(task -> newThread("http-worker", task));
+        server = new HttpServer(configured, CONNECTION_TIMEOUT, this::route, worker);
     }
 
     private Thread newThread(String part, Runnable task) {
@@ -112,17 +114,21 @@ public final class BrokerHttp {
                 clock,
                 () -> image.get().topics().stream().noneMatch(TopicState::isInternal)
                         || sampler.latestOfOwnGroups().timeMs() > 0,
-                () -> HttpReply.of(200, PrometheusText.CONTENT_TYPE, PrometheusText.of(broker.metrics())));
+                () -> scrape(broker.metrics()));
         SharedRenderer cluster =
                 new SharedRenderer(worker, clock, () -> sampler.latest().timeMs() > 0, () -> {
                     ClusterImage current = image.get();
                     long nowMs = wallClock.time();
                     history.update(current, nowMs);
                     var self = new ClusterStatus.Self(config.brokerId(), state.get(), broker.counters());
-                    return Json.reply(
-                            200, new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs)::write);
+                    return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);
+    }
+
+    private static HttpReply scrape(List<Metric> metrics) {
+        return HttpReply.of(
+                200, PrometheusText.CONTENT_TYPE, PrometheusText.of(metrics), GroupSeries.heapBytes(metrics));
     }
 
     private CompletionStage<HttpReply> route(String path) {

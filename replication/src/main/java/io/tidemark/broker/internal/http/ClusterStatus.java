@@ -9,6 +9,7 @@ import io.tidemark.controller.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.transport.http.HttpReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 /** The content of {@code /api/cluster}: one broker's metadata, joined with a sample of offsets and groups. */
 final class ClusterStatus {
     private static final long SAMPLE_AGE_MAX_MS = 15_000;
+    private static final long PARTITION_BYTES = 150;
 
     /** The broker that serves the request. */
     record Self(int brokerId, BrokerState state, Map<String, Long> counters) {}
@@ -139,10 +141,27 @@ final class ClusterStatus {
         if (!sample.hasAllGroups()) {
             gaps.add("Groups may be missing, because a coordinator did not reply");
         }
+        if (sample.unsampledGroups() > 0) {
+            gaps.add("Groups left out to stay within group.memory.bytes: " + sample.unsampledGroups());
+        }
         return gaps;
     }
 
-    void write(JsonGenerator json) throws IOException {
+    HttpReply reply() {
+        return Json.reply(200, this::parts, sample.heapBytes() + partitions.size() * PARTITION_BYTES);
+    }
+
+    private Stream<Json.Fields> parts() {
+        return Stream.of(
+                        Stream.<Json.Fields>of(this::writeSummary),
+                        Json.objects("brokers", brokers, this::writeBroker),
+                        Json.objects("partitions", partitions, this::writePartition),
+                        Json.objects("groups", sample.groups(), ClusterStatus::writeGroup),
+                        Json.objects("leadershipChanges", changes, ClusterStatus::writeChange))
+                .reduce(Stream.empty(), Stream::concat);
+    }
+
+    private void writeSummary(JsonGenerator json) throws IOException {
         json.writeStringField("clusterId", image.clusterId());
         json.writeNumberField("brokerId", self.brokerId);
         json.writeNumberField("timeMs", nowMs);
@@ -152,10 +171,6 @@ final class ClusterStatus {
         Json.values(json, "incomplete", gaps());
         Json.numberOrNull(json, "controller", LeadershipHistory.liveController(image));
         json.writeNumberField("controllerEpoch", image.controllerEpoch());
-        Json.objects(json, "brokers", brokers, this::writeBroker);
-        Json.objects(json, "partitions", partitions, this::writePartition);
-        Json.objects(json, "groups", sample.groups(), ClusterStatus::writeGroup);
-        Json.objects(json, "leadershipChanges", changes, ClusterStatus::writeChange);
     }
 
     private void writeBroker(JsonGenerator json, int id) throws IOException {

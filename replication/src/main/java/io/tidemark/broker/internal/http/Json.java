@@ -6,6 +6,10 @@ import io.tidemark.transport.http.HttpReply;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Builds JSON replies in ASCII without angle brackets, so that they are inert in HTML and in a terminal. */
 final class Json {
@@ -14,7 +18,7 @@ final class Json {
 
     private Json() {}
 
-    /** Writes the fields of the top-level object. */
+    /** Writes a part of the top-level object. */
     interface Fields {
         void write(JsonGenerator json) throws IOException;
     }
@@ -25,20 +29,23 @@ final class Json {
     }
 
     static HttpReply reply(int status, Fields fields) {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator json = FACTORY.createGenerator(text)) {
-            json.setHighestNonEscapedChar(ASCII_MAX);
-            json.writeStartObject();
-            fields.write(json);
+        return reply(status, () -> Stream.of(fields), 0);
+    }
+
+    /** Renders one part at a time, and every part once for each connection if the reply is long. */
+    static HttpReply reply(int status, Supplier<Stream<Fields>> parts, long sourceBytes) {
+        Fields end = json -> {
             json.writeEndObject();
             json.writeRaw('\n');
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return HttpReply.of(
-                status,
-                "application/json",
-                text.toString().replace("<", "\\u003C").replace(">", "\\u003E"));
+        };
+        Iterable<String> body = () -> new Text(
+                between(JsonGenerator::writeStartObject, parts.get(), end).iterator());
+        return HttpReply.of(status, "application/json", body, sourceBytes);
+    }
+
+    /** Unlike {@code flatMap}, this stays lazy under an iterator. */
+    private static Stream<Fields> between(Fields first, Stream<Fields> middle, Fields last) {
+        return Stream.concat(Stream.concat(Stream.of(first), middle), Stream.of(last));
     }
 
     /** Writes null for a negative value. */
@@ -59,14 +66,46 @@ final class Json {
         json.writeEndArray();
     }
 
-    static <T> void objects(JsonGenerator json, String name, Iterable<T> values, Element<T> element)
-            throws IOException {
-        json.writeArrayFieldStart(name);
-        for (T value : values) {
+    /** Returns the parts of an array of objects. */
+    static <T> Stream<Fields> objects(String name, Collection<T> values, Element<T> element) {
+        Stream<Fields> elements = values.stream().map(value -> json -> {
             json.writeStartObject();
             element.write(json, value);
             json.writeEndObject();
+        });
+        return between(json -> json.writeArrayFieldStart(name), elements, JsonGenerator::writeEndArray);
+    }
+
+    /** The text of each part. */
+    private static final class Text implements Iterator<String> {
+        private final Iterator<Fields> parts;
+        private final StringWriter text = new StringWriter();
+        private final JsonGenerator json;
+
+        private Text(Iterator<Fields> parts) {
+            this.parts = parts;
+            try {
+                json = FACTORY.createGenerator(text).setHighestNonEscapedChar(ASCII_MAX);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
-        json.writeEndArray();
+
+        @Override
+        public boolean hasNext() {
+            return parts.hasNext();
+        }
+
+        @Override
+        public String next() {
+            text.getBuffer().setLength(0);
+            try {
+                parts.next().write(json);
+                json.flush();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return text.toString().replace("<", "\\u003C").replace(">", "\\u003E");
+        }
     }
 }

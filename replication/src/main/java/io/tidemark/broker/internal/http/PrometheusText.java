@@ -3,34 +3,47 @@ package io.tidemark.broker.internal.http;
 import io.tidemark.metrics.Histogram;
 import io.tidemark.metrics.Metric;
 import java.math.BigDecimal;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.StringJoiner;
-import java.util.TreeMap;
 
-/** Formats metrics in version 0.0.4 of the Prometheus text format. */
-final class PrometheusText {
+/** Formats metrics in version 0.0.4 of the Prometheus text format, one series at a time. */
+final class PrometheusText implements Iterator<String> {
     static final String CONTENT_TYPE = "text/plain; version=0.0.4";
 
     private final StringBuilder out = new StringBuilder();
+    private final Iterator<Metric> metrics;
+    private String family = "";
+    private String name = "";
+    private List<String> labelNames = List.of();
 
-    private PrometheusText() {}
+    private PrometheusText(Iterator<Metric> metrics) {
+        this.metrics = metrics;
+    }
 
-    static String of(List<Metric> metrics) {
-        PrometheusText text = new PrometheusText();
-        String family = "";
-        String name = "";
-        for (Metric metric : metrics) {
-            if (!metric.name().equals(family)) {
-                family = metric.name();
-                name = "tidemark_" + family.replace('.', '_') + (metric.type() == Metric.Type.COUNTER ? "_total" : "");
-                text.comment("HELP", name, escape(metric.help()));
-                text.comment("TYPE", name, metric.type().name().toLowerCase(Locale.ROOT));
-            }
-            text.series(name, metric);
+    static Iterable<String> of(List<Metric> metrics) {
+        return () -> new PrometheusText(metrics.iterator());
+    }
+
+    @Override
+    public boolean hasNext() {
+        return metrics.hasNext();
+    }
+
+    @Override
+    public String next() {
+        Metric metric = metrics.next();
+        out.setLength(0);
+        if (!metric.name().equals(family)) {
+            family = metric.name();
+            name = "tidemark_" + family.replace('.', '_') + (metric.type() == Metric.Type.COUNTER ? "_total" : "");
+            labelNames = metric.labels().keySet().stream().sorted().toList();
+            comment("HELP", name, escape(metric.help()));
+            comment("TYPE", name, metric.type().name().toLowerCase(Locale.ROOT));
         }
-        return text.out.toString();
+        series(name, metric);
+        return out.toString();
     }
 
     private void comment(String kind, String name, String text) {
@@ -63,9 +76,12 @@ final class PrometheusText {
         out.append(' ').append(value).append('\n');
     }
 
-    private static String labels(Map<String, String> labels) {
-        StringJoiner text = new StringJoiner(",");
-        new TreeMap<>(labels).forEach((name, value) -> text.add(label(name.replace('.', '_'), value)));
+    private String labels(Map<String, String> labels) {
+        StringBuilder text = new StringBuilder();
+        for (String label : labelNames) {
+            text.append(text.isEmpty() ? "" : ",")
+                    .append(label(label.replace('.', '_'), labels.getOrDefault(label, "")));
+        }
         return text.toString();
     }
 

@@ -12,11 +12,19 @@ class PrometheusTextTest {
     @Test
     void shouldFormatEveryTypeAndEscapeLabels() {
         Histogram times = new Histogram(3, 2.5, List.of(new Histogram.Bucket(1e-4, 1), new Histogram.Bucket(1, 2)));
-        String text = PrometheusText.of(List.of(
-                new Metric("records.in", "Records", Metric.Type.COUNTER, Map.of(), 7, null),
-                new Metric("lag", "Lag", Metric.Type.GAUGE, Map.of("topic", "t", "group", "a\\\"} 1\nup"), 1, null),
-                new Metric("lag", "Lag", Metric.Type.GAUGE, Map.of("topic", "t", "group", "b"), 2, null),
-                new Metric("wait.seconds", "Wait", Metric.Type.HISTOGRAM, Map.of("lane", "0"), 3, times)));
+        String text = String.join(
+                "",
+                PrometheusText.of(List.of(
+                        new Metric("records.in", "Records", Metric.Type.COUNTER, Map.of(), 7, null),
+                        new Metric(
+                                "lag",
+                                "Lag",
+                                Metric.Type.GAUGE,
+                                Map.of("topic", "t", "group", "a\\\"} 1\nup"),
+                                1,
+                                null),
+                        new Metric("lag", "Lag", Metric.Type.GAUGE, Map.of("topic", "t", "group", "b"), 2, null),
+                        new Metric("wait.seconds", "Wait", Metric.Type.HISTOGRAM, Map.of("lane", "0"), 3, times))));
 
         assertEquals("""
                 # HELP tidemark_records_in_total Records

@@ -32,7 +32,8 @@ class StatusPageTest {
     private final HttpServer server = new HttpServer(
             HttpAddress.parse("127.0.0.1:0"),
             Duration.ofHours(1),
-            path -> CompletableFuture.completedStage(path.equals("/api/cluster") ? cluster : page));
+            path -> CompletableFuture.completedStage(path.equals("/api/cluster") ? cluster : page),
+            Runnable::run);
     private final Thread thread = new Thread(server);
     private Chromium browser;
 
@@ -45,12 +46,12 @@ class StatusPageTest {
         }
         var offset = new ClusterSample.Offset("orders", Images.id(777), 200, 300);
         var group = new ClusterSample.Group(Images.MARKUP + "\n" + (char) 0x202e, "Stable", 1, 2, List.of(offset));
-        var sample =
-                new ClusterSample(1, ends, Map.of(Images.id(1500), 400L, Images.id(1000), 100L), List.of(group), true);
+        var sample = new ClusterSample(
+                1, ends, Map.of(Images.id(1500), 400L, Images.id(1000), 100L), List.of(group), true, 0);
         var running = new BrokerState(BrokerState.Status.RUNNING, "", Optional.empty());
         var self = new ClusterStatus.Self(1, running, Map.of("coordination.connected", 1L));
         var change = new LeadershipHistory.Change(1, "orders", List.of(1500), 3, 2);
-        return Json.reply(200, new ClusterStatus(self, image, sample, List.of(change), 1)::write);
+        return new ClusterStatus(self, image, sample, List.of(change), 1).reply();
     }
 
     @BeforeEach
