@@ -18,12 +18,17 @@ import java.util.Properties;
  * @param coordinationSecurity credentials and TLS settings for looking up brokers in the coordination service; default:
  *     neither
  * @param security the security settings for connections to brokers; default: none
+ * @param prefetchBytes the heap for records that the client's consumers have fetched or requested, which one larger
+ *     batch may exceed; default 1/32 of the maximum heap, from 4 to 64 MiB
  */
 public record ClientConfig(
         Duration connectTimeout,
         Duration requestTimeout,
         CoordinationSecurity coordinationSecurity,
-        SecurityConfig security) {
+        SecurityConfig security,
+        long prefetchBytes) {
+    private static final long PREFETCH_BYTES_MAX = 1L << 40;
+
     /** Rejects null values. {@link Builder#build} also checks the ranges. */
     public ClientConfig {
         Objects.requireNonNull(connectTimeout, "connectTimeout");
@@ -32,9 +37,23 @@ public record ClientConfig(
         Objects.requireNonNull(security, "security");
     }
 
+    /** Creates a configuration with the default prefetch limit. */
+    public ClientConfig(
+            Duration connectTimeout,
+            Duration requestTimeout,
+            CoordinationSecurity coordinationSecurity,
+            SecurityConfig security) {
+        this(connectTimeout, requestTimeout, coordinationSecurity, security, defaultPrefetchBytes());
+    }
+
     /** Creates a configuration for brokers without security. */
     public ClientConfig(Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
         this(connectTimeout, requestTimeout, coordinationSecurity, SecurityConfig.none());
+    }
+
+    /** Small, because a JVM may have many clients. */
+    private static long defaultPrefetchBytes() {
+        return Math.max(4L << 20, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 32));
     }
 
     /** Returns a builder with default values. */
@@ -53,6 +72,7 @@ public record ClientConfig(
         final Builder builder = builder();
         source.millis("socket.connection.setup.timeout.ms", builder::connectTimeout);
         source.millis("request.timeout.ms", builder::requestTimeout);
+        source.text("fetch.max.bytes", text -> builder.prefetchBytes(Long.parseLong(text)));
         final Map<String, String> security = new HashMap<>();
         for (String name : CoordinationSecurity.SETTINGS) {
             source.text("coordination." + name, text -> security.put(name, text));
@@ -78,6 +98,7 @@ public record ClientConfig(
         private Duration requestTimeout = Duration.ofSeconds(30);
         private CoordinationSecurity coordinationSecurity = CoordinationSecurity.none();
         private SecurityConfig security = SecurityConfig.none();
+        private long prefetchBytes = defaultPrefetchBytes();
 
         private Builder() {}
 
@@ -106,6 +127,15 @@ public record ClientConfig(
         }
 
         /**
+         * Sets the heap for records that the client's consumers have fetched or requested. A larger batch is still
+         * fetched, alone. Default: 1/32 of the maximum heap, from 4 to 64 MiB.
+         */
+        public Builder prefetchBytes(long value) {
+            prefetchBytes = value;
+            return this;
+        }
+
+        /**
          * Validates the values and returns the configuration.
          *
          * @throws IllegalArgumentException listing every invalid value
@@ -121,10 +151,13 @@ public record ClientConfig(
             if (requestTimeout.isNegative() || requestTimeout.isZero()) {
                 problems.add("requestTimeout=" + requestTimeout + ", allowed: above zero");
             }
+            if (prefetchBytes < 0 || prefetchBytes > PREFETCH_BYTES_MAX) {
+                problems.add("prefetchBytes=" + prefetchBytes + ", allowed: 0 to 1 TiB");
+            }
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ClientConfig: " + String.join("; ", problems));
             }
-            return new ClientConfig(connectTimeout, requestTimeout, coordinationSecurity, security);
+            return new ClientConfig(connectTimeout, requestTimeout, coordinationSecurity, security, prefetchBytes);
         }
     }
 }

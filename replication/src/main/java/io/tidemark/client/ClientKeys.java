@@ -25,11 +25,14 @@ final class ClientKeys {
             acks,request.required.acks auto.commit.interval.ms auto.offset.reset batch.size
             bootstrap.servers,metadata.broker.list,broker.list buffer.memory compression.type,compression.codec
             delivery.timeout.ms enable.auto.commit,auto.commit.enable enable.idempotence
-            fetch.max.wait.ms,fetch.wait.max.ms group.id group.instance.id heartbeat.interval.ms
+            fetch.max.bytes fetch.max.wait.ms,fetch.wait.max.ms group.id group.instance.id heartbeat.interval.ms
             linger.ms,queue.buffering.max.ms max.block.ms max.partition.fetch.bytes,fetch.message.max.bytes
             max.poll.interval.ms max.poll.records partitioner.class read.in.place request.timeout.ms
             retries,message.send.max.retries session.timeout.ms socket.connection.setup.timeout.ms zookeeper.connect
             """.strip().split("\\s+", -1)).map(ConfigKeys::items).toList();
+
+    /** Kafka's keys that are spelled almost like one above. */
+    private static final Set<String> NOT_TYPOS = Set.of("fetch.min.bytes");
 
     private static final Set<String> KNOWN = known();
 
@@ -51,7 +54,8 @@ final class ClientKeys {
             if (key.equals("transactional.id") && !value.isEmpty()) {
                 problems.add("transactions are not supported: key=" + key);
             } else if (ConfigKeys.isSecurity(key)
-                    || Spelling.nearest(key, KNOWN, TYPO_EDITS_MAX).isPresent()) {
+                    || (!NOT_TYPOS.contains(key)
+                            && Spelling.nearest(key, KNOWN, TYPO_EDITS_MAX).isPresent())) {
                 problems.add(ConfigKeys.unknown(key, value, KNOWN));
             }
         }

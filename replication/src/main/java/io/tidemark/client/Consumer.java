@@ -112,7 +112,8 @@ public interface Consumer extends AutoCloseable {
     }
 
     /**
-     * Like {@link #commit()}, without waiting. A consumer's commits are sent in the order of the calls.
+     * Like {@link #commit()}, without waiting. A consumer's commits are sent in the order of the calls. While
+     * thousands are incomplete, a further one waits up to 2 s and then fails with {@link BackPressureException}.
      *
      * @return the committed offsets; completes on the client's thread, so attached stages must not block
      */
@@ -253,8 +254,9 @@ public interface Consumer extends AutoCloseable {
      * Waits for records and returns copies of those available. A partition's error is thrown again by later polls
      * until it is resolved; the polls in between return the records of other partitions.
      *
-     * <p>The list ends with the record that brings it to 4 MiB. A poll that throws has moved no position: a failure
-     * that follows copied records, such as an {@link OutOfMemoryError}, is left for the next poll.
+     * <p>The list ends with the record that brings it to 4 MiB, or less if the client has many consumers. A poll
+     * that throws has moved no position: a failure that follows copied records, such as an {@link OutOfMemoryError}, is
+     * left for the next poll.
      *
      * @param timeout the maximum wait; zero does not block
      * @return the records, in offset order per partition; empty after a timeout or an interrupt

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
@@ -64,10 +65,14 @@ class ConsumerModelTest {
             cluster = started;
             cluster.controller(config -> config.withLeaderElectionWaitTime(Duration.ofMillis(50)));
             List.of(1, 2, 3).forEach(this::startBroker);
-            try (Client connected = Client.connect(cluster.addresses())) {
-                client = connected;
-                for (long seed = first; seed < first + Integer.getInteger("tidemark.seeds", 3); seed++) {
-                    System.out.println("ConsumerModelTest: -Dtidemark.seed=" + seed);
+            for (long seed = first; seed < first + Integer.getInteger("tidemark.seeds", 3); seed++) {
+                System.out.println("ConsumerModelTest: -Dtidemark.seed=" + seed);
+                // With room for two small replies, many are discarded or evicted.
+                ClientConfig config = ClientConfig.builder()
+                        .prefetchBytes(seed % 2 == 0 ? 2048 : 4 << 20)
+                        .build();
+                try (Client connected = Client.connect(cluster.addresses(), config)) {
+                    client = connected;
                     Run run = new Run(seed);
                     try {
                         run.run();

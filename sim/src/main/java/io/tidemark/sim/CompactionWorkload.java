@@ -58,6 +58,7 @@ final class CompactionWorkload extends SimProcess {
         client = new SteppedClient(
                 cluster.brokers().stream().map(SimBroker::address).collect(Collectors.joining(",")),
                 ClientConfig.builder()
+                        .prefetchBytes(64 << 20)
                         .connectTimeout(Duration.ofSeconds(2))
                         .requestTimeout(Duration.ofSeconds(5))
                         .build(),

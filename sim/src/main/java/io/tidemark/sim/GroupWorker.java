@@ -30,6 +30,7 @@ final class GroupWorker extends SimProcess {
                 String.join(
                         ",", cluster.brokers().stream().map(SimBroker::address).toList()),
                 ClientConfig.builder()
+                        .prefetchBytes(64 << 20)
                         .connectTimeout(Duration.ofSeconds(2))
                         .requestTimeout(Duration.ofSeconds(5))
                         .build(),

@@ -81,6 +81,7 @@ final class SimClient extends SimProcess {
         client = new SteppedClient(
                 bootstrap,
                 ClientConfig.builder()
+                        .prefetchBytes(64 << 20)
                         .connectTimeout(Duration.ofSeconds(2))
                         .requestTimeout(Duration.ofSeconds(5))
                         .build(),

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a partition assigned to a consumer.
  *
  * <p>The consumer thread owns the position and generation. The client thread owns the members with "fetch" in their
- * name. The resolved start offset, the chunk count and the inputs of the lag are shared.
+ * name. The resolved start offset, the chunk count, the pause flag and the inputs of the lag are shared.
  */
 final class AssignedPartition {
     /** Placeholder for the log start offset until it is resolved. */
@@ -43,6 +43,7 @@ final class AssignedPartition {
     private final long start;
     private final AtomicInteger chunks = new AtomicInteger();
     private volatile @Nullable Resolved resolved;
+    private volatile boolean paused;
     private final AtomicLong publishedPosition = new AtomicLong(NO_POSITION);
     private final AtomicLong highWatermark = new AtomicLong(-1);
 
@@ -50,9 +51,9 @@ final class AssignedPartition {
     private final SeenEpochs seen;
     private @Nullable Resolved applied;
     private int generation;
+    private int lastGeneration;
     private long position;
     private int epoch = FetchedEpochs.NO_EPOCH;
-    private boolean paused;
     private @Nullable TidemarkException failure;
 
     // Client thread only.
@@ -67,6 +68,9 @@ final class AssignedPartition {
     private boolean fetchStopped;
     private boolean fetchDenied;
     private boolean fetchLacksEpoch;
+    private boolean fetchHasBacklog = true;
+    private boolean fetchIsSlow;
+    private int fetchBatchBytes;
     private long fetchUnseenFrom = Long.MAX_VALUE;
     private long fetchAtNs;
     private @Nullable UUID fetchTopicId;
@@ -120,7 +124,7 @@ final class AssignedPartition {
         return chunks;
     }
 
-    /** Returns the number of seeks. Data fetched for an earlier generation is discarded. */
+    /** Identifies the last seek. Data fetched for an earlier generation is discarded. */
     int generation() {
         return generation;
     }
@@ -191,10 +195,20 @@ final class AssignedPartition {
 
     /** Seeks to an offset, {@link #BEGINNING} or {@link #END}, and returns the new generation. */
     int seek(long offset) {
+        return seek(offset, newGeneration());
+    }
+
+    int seek(long offset, int newGeneration) {
         position = offset;
         failure = null;
         publishPosition();
-        return ++generation;
+        generation = newGeneration;
+        return generation;
+    }
+
+    /** Returns a generation that no seek has used, not even one that failed. */
+    int newGeneration() {
+        return ++lastGeneration;
     }
 
     /** Applies a {@link #seek} on the client thread. */
@@ -204,6 +218,7 @@ final class AssignedPartition {
         fetchStopped = false;
         fetchInFlight = false;
         fetchTopicGone = false;
+        fetchHasBacklog = true;
         fetchedHighWatermark(-1);
         fetchAfter(List.of());
     }
@@ -252,6 +267,35 @@ final class AssignedPartition {
                 && fetchRequests < REQUESTS_MAX
                 && (fetchOffset < 0 || chunks.get() < chunksMax)
                 && (fetchAtNs == 0 || Deadlines.passed(nowNs, fetchAtNs));
+    }
+
+    /** Whether the next read is expected to return records at once. Assumed until the leader has replied. */
+    boolean fetchHasBacklog() {
+        return fetchHasBacklog;
+    }
+
+    void fetchHasBacklog(boolean value) {
+        fetchHasBacklog = value;
+    }
+
+    /** Whether the last reply was discarded because it came after its reservation had expired. */
+    boolean fetchIsSlow() {
+        return fetchIsSlow;
+    }
+
+    /** Returns the size of the last reply if that exceeded the requested size, as one large batch does; else 0. */
+    int fetchBatchBytes() {
+        return fetchBatchBytes;
+    }
+
+    void fetchReplied(int batchBytes, boolean isSlow) {
+        fetchBatchBytes = batchBytes;
+        fetchIsSlow = isSlow;
+    }
+
+    /** Stops timing the wait for a reply, because the consumer itself holds the read back. */
+    void fetchPostponed() {
+        fetchWaiting = false;
     }
 
     /** Returns whether a retry backoff is in progress. Client thread only. */

@@ -172,6 +172,14 @@ final class Assignment {
         move(partition, offset, topicId, true);
     }
 
+    /** Discards what was fetched from this topic, and fetches it again. */
+    void refetch(AssignedPartition partition, @Nullable UUID topicId) {
+        final long offset = partition.position();
+        partition.seen().useTopic(topicId);
+        partition.seen().add(partition.epoch(), offset - 1, offset);
+        move(partition, offset, topicId, true);
+    }
+
     /** Returns whether the change is a recreation of the topic. */
     private static boolean forgetReportedChange(AssignedPartition partition) {
         if (partition.failure() instanceof RecordsLostException lost) {
@@ -187,8 +195,9 @@ final class Assignment {
 
     private void move(AssignedPartition partition, long offset, @Nullable UUID topicId, boolean setsTopic) {
         final List<SeenEpochs.Range> before = partition.seen().before(offset);
-        final int generation = partition.seek(offset);
-        partition.advance(offset, partition.seen().epochBefore(offset));
+        final int epoch = partition.seen().epochBefore(offset);
+        final int generation = partition.newGeneration();
+        // First, because it allocates. Without the command, every later chunk would be stale.
         agent.execute(() -> {
             partition.fetchFrom(generation, offset);
             partition.fetchAfter(before);
@@ -196,6 +205,8 @@ final class Assignment {
                 partition.fetchTopicId(topicId);
             }
         });
+        partition.seek(offset, generation);
+        partition.advance(offset, epoch);
     }
 
     /** Returns the partitions that were moved to their log start, whose offset is not known yet. */

@@ -37,6 +37,7 @@ final class BrokerConnection implements ConnectionHandler {
     private static final long PAUSE_MIN_NS = 20_000_000L;
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
     private static final int CORRELATION_ID_INDEX = 8;
+    private static final String NO_MEMORY = "the client ran out of memory";
 
     private enum State {
         IDLE,
@@ -55,12 +56,14 @@ final class BrokerConnection implements ConnectionHandler {
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Long2ObjectHashMap<Waiting> waiting = new Long2ObjectHashMap<>();
+    private final FailureLog failures = new FailureLog();
     private State state = State.IDLE;
     private @Nullable Connection connection;
     private long nextCorrelationId = 1;
     private long pauseNs = PAUSE_MIN_NS;
     private long nowNs;
     private long retryAtNs;
+    private int lateReads;
     private int peerVersion;
     private int batchBytesMax;
     private boolean paused;
@@ -148,17 +151,30 @@ final class BrokerConnection implements ConnectionHandler {
         return waiting.size();
     }
 
+    /** Whether a read that needs no waiting is unanswered after its reservation has expired. */
+    boolean hasLateReads() {
+        return lateReads > 0;
+    }
+
+    void addLateReads(int count) {
+        lateReads += count;
+    }
+
+    /** Returns the decoders for the replies of this connection. */
+    MessageReader reader() {
+        return reader;
+    }
+
     long nextCorrelationId() {
         return nextCorrelationId++;
     }
 
     /** Copies and sends a request. */
     void request(long correlationId, MessageWriter header, long deadlineNs, ReplyHandler handler) {
-        open().send(header.buffer(), 0, header.length());
-        sent(correlationId, deadlineNs, handler);
+        request(correlationId, header, header.buffer(), 0, deadlineNs, handler);
     }
 
-    /** Copies and sends a request with a payload that starts at index 0. */
+    /** Copies and sends a request with a payload that starts at index 0. Without memory, the request is lost. */
     void request(
             long correlationId,
             MessageWriter header,
@@ -166,8 +182,20 @@ final class BrokerConnection implements ConnectionHandler {
             int payloadLength,
             long deadlineNs,
             ReplyHandler handler) {
-        open().send(header.buffer(), 0, header.length(), payload, 0, payloadLength);
-        sent(correlationId, deadlineNs, handler);
+        try {
+            if (payloadLength == 0) {
+                open().send(header.buffer(), 0, header.length());
+            } else {
+                open().send(header.buffer(), 0, header.length(), payload, 0, payloadLength);
+            }
+            sent(correlationId, deadlineNs, handler);
+        } catch (OutOfMemoryError e) {
+            waiting.remove(correlationId);
+            notifyLost(handler, NO_MEMORY);
+            // Part of the frame may have been written.
+            drop(NO_MEMORY);
+            failures.log("a request", e, nowNs);
+        }
     }
 
     private Connection open() {
@@ -228,8 +256,9 @@ final class BrokerConnection implements ConnectionHandler {
                 overdue = true;
                 silent |= request.handler.expectedWaitNs() == 0;
                 if (request.handler.hasMovedFrom(address)) {
+                    final String reason = "no reply, and another broker has taken over: broker=" + address;
                     requests.remove();
-                    request.handler.onLost("no reply, and another broker has taken over: broker=" + address);
+                    notifyLost(request.handler, reason);
                 }
             }
         }
@@ -240,9 +269,12 @@ final class BrokerConnection implements ConnectionHandler {
     /** Closes the connection and fails its requests. */
     void drop(String reason) {
         final Connection current = connection;
-        lost(reason);
-        if (current != null) {
-            current.close();
+        try {
+            lost(reason);
+        } finally {
+            if (current != null) {
+                current.close();
+            }
         }
     }
 
@@ -261,9 +293,22 @@ final class BrokerConnection implements ConnectionHandler {
         paused = true;
         retryAtNs = Deadlines.after(nowNs, pauseNs);
         pauseNs = Math.min(PAUSE_MAX_NS, 2 * pauseNs);
+        // If this fails, the requests stay until their deadline.
+        final String text = reason + ": broker=" + address;
         final List<Waiting> orphans = new ArrayList<>(waiting.values());
         waiting.clear();
-        orphans.forEach(orphan -> orphan.handler.onLost(reason + ": broker=" + address));
+        for (int i = 0; i < orphans.size(); i++) {
+            notifyLost(orphans.get(i).handler, text);
+        }
+    }
+
+    private void notifyLost(ReplyHandler handler, String reason) {
+        try {
+            handler.onLost(reason);
+        } catch (OutOfMemoryError e) {
+            // A handler schedules its retry before it allocates.
+            failures.log("a retry", e, nowNs);
+        }
     }
 
     @Override
@@ -299,8 +344,17 @@ final class BrokerConnection implements ConnectionHandler {
         silent = false;
         final Waiting request = waiting.remove(
                 frame.buffer().getLong(frame.headerIndex() + CORRELATION_ID_INDEX, FrameDescriptor.BYTE_ORDER));
-        if (request != null) {
+        if (request == null) {
+            return;
+        }
+        try {
             request.handler.onReply(frame);
+        } catch (WireFormatException e) {
+            notifyLost(request.handler, "malformed reply: " + e.getMessage());
+            throw e;
+        } catch (RuntimeException | OutOfMemoryError | InternalError e) {
+            notifyLost(request.handler, e instanceof OutOfMemoryError ? NO_MEMORY : "cannot handle the reply: " + e);
+            failures.log("a reply", e, nowNs);
         }
     }
 

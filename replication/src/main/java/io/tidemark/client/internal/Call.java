@@ -7,6 +7,7 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,7 @@ abstract class Call<T> implements ReplyHandler {
     private final String what;
     private final long deadlineNs;
     private final CompletableFuture<T> result = new CompletableFuture<>();
-    private final MessageReader reader = new MessageReader();
+    private @Nullable MessageReader reader;
     private String lastFailure = "no broker was available";
     private ErrorCode lastCode = ErrorCode.REQUEST_TIMED_OUT;
     private final List<BrokerConnection> asked = new ArrayList<>();
@@ -138,6 +139,7 @@ abstract class Call<T> implements ReplyHandler {
                         null));
                 return true;
             }
+            reader = connection.reader();
             asked.add(connection);
             askAtNs = Deadlines.after(nowNs, BrokerConnection.OVERDUE_NS);
             final long correlationId = connection.nextCorrelationId();
@@ -159,7 +161,7 @@ abstract class Call<T> implements ReplyHandler {
 
     @Override
     public final void onReply(Frame frame) {
-        decode(reader, frame);
+        decode(Objects.requireNonNull(reader), frame);
     }
 
     @Override

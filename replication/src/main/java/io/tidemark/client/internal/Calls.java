@@ -37,6 +37,10 @@ final class Calls {
     private boolean tick(Call<?> call, MetadataSnapshot view, long nowNs) {
         try {
             return call.tick(view, connections, writer, nowNs);
+        } catch (OutOfMemoryError e) {
+            // A lost request is reported by its connection, so this attempt was not sent.
+            call.retry(ErrorCode.REQUEST_TIMED_OUT, "the client ran out of memory");
+            throw e;
         } catch (RuntimeException e) {
             // Arguments beyond the limits of the wire format must not stop the client.
             call.fail(new TidemarkException(

@@ -7,40 +7,32 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes chunks from the client thread to the consumer thread and recycles their buffers. The fetcher's prefetch limit
- * bounds it. The lock is used only to block an idle consumer.
+ * Passes chunks from the client thread to the consumer thread. The {@link PrefetchShare} bounds it.
+ * The lock is used only to block an idle consumer.
  */
 final class ChunkQueue implements Iterable<FetchedChunk> {
-    private static final int BUFFER_MIN = 16 * 1024;
-
     private final Queue<FetchedChunk> chunks = new ConcurrentLinkedQueue<>();
-    private final Queue<UnsafeBuffer> free = new ConcurrentLinkedQueue<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private long signals;
     private volatile boolean deliveryStopped;
     private volatile @Nullable TidemarkException ended;
 
-    /** Returns a buffer of at least this length. Client thread only. */
-    UnsafeBuffer buffer(int length) {
-        final UnsafeBuffer buffer = free.poll();
-        return buffer != null && buffer.capacity() >= length
-                ? buffer
-                : new UnsafeBuffer(new byte[Math.max(BUFFER_MIN, length)]);
-    }
-
-    /** Client thread only. */
+    /** Adds a chunk, or releases it and throws. {@link #signal} must follow. Client thread only. */
     void add(FetchedChunk chunk) {
-        chunks.add(chunk);
-        if (ended != null) {
-            // A reply to a fetch that was in flight when the consumer closed.
-            chunk.release();
+        boolean added = false;
+        try {
+            added = chunks.add(chunk);
+            chunk.source().chunks().incrementAndGet();
+        } finally {
+            // A fetch may have been in flight when the consumer closed.
+            if (!added || ended != null) {
+                chunk.release();
+            }
         }
-        signal();
     }
 
     /** Wakes the consumer if it waits. */
@@ -102,14 +94,6 @@ final class ChunkQueue implements Iterable<FetchedChunk> {
     @Override
     public Iterator<FetchedChunk> iterator() {
         return chunks.iterator();
-    }
-
-    /** Frees a chunk that was removed through the iterator. Consumer thread only. */
-    void recycle(FetchedChunk chunk) {
-        chunk.release();
-        if (chunk.isPooled()) {
-            free.add(chunk.buffer());
-        }
     }
 
     /** Ends the leases of a consumer that does not poll, so that it cannot keep deleted segments on disk. */

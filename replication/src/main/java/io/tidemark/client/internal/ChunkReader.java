@@ -19,8 +19,6 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.agrona.concurrent.UnsafeBuffer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,29 +31,37 @@ final class ChunkReader {
     private final ClientAgent agent;
     private final ChunkQueue chunks;
     private final Assignment assignment;
-    private final RecordBatch batch = new RecordBatch();
-    private final UnsafeBuffer batchCopy = new UnsafeBuffer(new byte[0]);
-    private final CurrentRecord view = new CurrentRecord();
+    private final PrefetchShare share;
+    private final BatchDecoder.Slot decoders;
     /** Partitions whose failure has been reported, least recently reported first. */
     private final Set<AssignedPartition> failed = new LinkedHashSet<>();
 
-    /** The chunk whose batch a poll left unfinished. The next poll need not check or decompress that batch again. */
-    private @Nullable FetchedChunk unfinished;
-
-    private @Nullable RecordCursor unfinishedCursor;
     private int deliveredCount;
     private boolean handlerFailed;
 
-    ChunkReader(ConsumerConfig config, ClientAgent agent, ChunkQueue chunks, Assignment assignment) {
+    ChunkReader(ConsumerConfig config, ClientAgent agent, ChunkQueue chunks, Assignment assignment, Fetcher fetcher) {
         this.config = config;
         this.agent = agent;
         this.chunks = chunks;
         this.assignment = assignment;
+        this.share = fetcher.share();
+        this.decoders = fetcher.decoders();
     }
 
     /** Returns the number of records delivered. A failure that follows records is left for the next call. */
     int drain(RecordHandler handler) {
         deliveredCount = 0;
+        try {
+            drainChunks(handler);
+        } finally {
+            if (share.onPolled(deliveredCount > 0)) {
+                agent.wakeUp();
+            }
+        }
+        return deliveredCount;
+    }
+
+    private void drainChunks(RecordHandler handler) {
         int chunksRead = 0;
         final Iterator<FetchedChunk> queue = chunks.iterator();
         while (queue.hasNext() && (chunksRead < CHUNKS_PER_POLL_MAX || deliveredCount == 0)) {
@@ -65,6 +71,9 @@ final class ChunkReader {
                 continue;
             }
             if (chunk.isStale()) {
+                remove(queue, chunk);
+            } else if (chunk.isEvicted()) {
+                assignment.refetch(chunk.source(), chunk.topicId());
                 remove(queue, chunk);
             } else if (failure != null && deliveredCount == 0 && !mustStop(chunk)) {
                 remove(queue, chunk);
@@ -76,13 +85,13 @@ final class ChunkReader {
                 break;
             }
         }
-        return deliveredCount;
     }
 
     private void remove(Iterator<FetchedChunk> queue, FetchedChunk chunk) {
         queue.remove();
-        chunks.recycle(chunk);
-        if (chunk.source().chunks().getAndDecrement() >= Fetcher.CHUNKS_MAX) {
+        final int before = chunk.source().chunks().getAndDecrement();
+        chunk.release();
+        if (before >= Fetcher.CHUNKS_MAX || share.isAwaited()) {
             agent.wakeUp();
         }
     }
@@ -149,23 +158,33 @@ final class ChunkReader {
 
     /** Returns whether the chunk was read to its end. */
     private boolean deliver(FetchedChunk chunk, RecordHandler handler) {
+        final BatchDecoder decoder = decoders.take();
+        try {
+            // Another thread may have evicted the chunk or closed the consumer.
+            return chunk.beginUse() && deliver(chunk, decoder, handler);
+        } finally {
+            chunk.endUse();
+            decoders.offer(decoder);
+        }
+    }
+
+    private boolean deliver(FetchedChunk chunk, BatchDecoder decoder, RecordHandler handler) {
         final AssignedPartition source = chunk.source();
         final boolean inPlace = config.readInPlace() || chunk.isPooled();
-        if (inPlace && !chunk.pin()) {
-            // Closed by another thread.
-            return false;
-        }
         source.failure(null);
         source.position();
         source.seen().useTopic(chunk.topicId());
         handlerFailed = false;
         final int deliveredBefore = deliveredCount;
+        if (inPlace && !chunk.pin()) {
+            return false;
+        }
         try {
             while (chunk.readIndex() < chunk.length()) {
-                if (mustStop(chunk) || !deliverBatch(chunk, inPlace, handler)) {
+                if (mustStop(chunk) || !deliverBatch(chunk, decoder, inPlace, handler)) {
                     return false;
                 }
-                chunk.skip(batch.sizeInBytes());
+                chunk.skip(decoder.batch().sizeInBytes());
             }
             return true;
         } catch (InvalidBatchException | InternalError e) {
@@ -200,14 +219,14 @@ final class ChunkReader {
         return deliveredCount >= config.maxPollRecords() || chunk.isStale() || chunks.isDeliveryStopped();
     }
 
-    private boolean deliverBatch(FetchedChunk chunk, boolean inPlace, RecordHandler handler) {
+    private boolean deliverBatch(FetchedChunk chunk, BatchDecoder decoder, boolean inPlace, RecordHandler handler) {
         final AssignedPartition source = chunk.source();
-        RecordCursor cursor = unfinished == chunk ? unfinishedCursor : null;
-        unfinished = null;
+        final RecordBatch batch = decoder.batch();
+        RecordCursor cursor = decoder.resume(chunk);
         if (cursor == null) {
             if (inPlace) {
-                wrapBatch(chunk);
-            } else if (!copyBatch(chunk)) {
+                decoder.wrap(chunk);
+            } else if (!decoder.copy(chunk)) {
                 return false;
             }
             if (batch.nextOffset() <= source.position()) {
@@ -215,45 +234,22 @@ final class ChunkReader {
             }
             batch.ensureValid();
             source.seen().add(batch.leaderEpoch(), batch.baseOffset(), batch.nextOffset());
-            cursor = batch.isControl() ? null : batch.records();
+            cursor = batch.isControl() ? null : decoder.records();
         }
-        if (cursor != null && !deliverRecords(chunk, cursor, handler)) {
-            unfinished = chunk;
-            unfinishedCursor = cursor;
+        if (cursor != null && !deliverRecords(chunk, decoder, cursor, handler)) {
+            decoder.suspend(chunk);
             return false;
         }
         source.advance(batch.nextOffset(), batch.leaderEpoch());
         return true;
     }
 
-    private void wrapBatch(FetchedChunk chunk) {
-        batch.wrap(chunk.buffer(), chunk.readIndex(), chunk.length() - chunk.readIndex());
-    }
-
-    /** Copies the next batch out of a segment, so that the lease can end while the handler blocks. */
-    private boolean copyBatch(FetchedChunk chunk) {
-        if (!chunk.pin()) {
-            return false;
-        }
-        try {
-            wrapBatch(chunk);
-            final int size = batch.sizeInBytes();
-            if (batchCopy.capacity() < size) {
-                batchCopy.wrap(new byte[size + size / 4]);
-            }
-            batchCopy.putBytes(0, chunk.buffer(), chunk.readIndex(), size);
-            batch.wrap(batchCopy, 0, size);
-            return true;
-        } finally {
-            chunk.unpin();
-        }
-    }
-
-    private boolean deliverRecords(FetchedChunk chunk, RecordCursor cursor, RecordHandler handler) {
+    private boolean deliverRecords(
+            FetchedChunk chunk, BatchDecoder decoder, RecordCursor cursor, RecordHandler handler) {
         final AssignedPartition source = chunk.source();
         final long from = source.position();
-        final int epoch = batch.leaderEpoch();
-        final RecordView record = view.at(source, cursor, epoch);
+        final int epoch = decoder.batch().leaderEpoch();
+        final RecordView record = decoder.view().at(source, cursor, epoch);
         while (cursor.next()) {
             if (cursor.offset() >= from) {
                 try {

@@ -5,19 +5,25 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.BatchBuilder;
+import io.tidemark.log.Compression;
 import io.tidemark.transport.Transport;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;
@@ -39,6 +45,10 @@ final class ClientAgent implements Agent, IdleStrategy {
     private static final long PARK_BUSY_NS = 10_000_000L;
     private static final long DEADLINES_NS = 20_000_000L;
     private static final int COMMANDS_PER_CYCLE_MAX = 256;
+
+    /** Queued commands at which each further one delays its caller. */
+    private static final int COMMANDS_MAX = 16_384;
+
     private static final long AWAIT_MS = 100;
 
     /** How long a close waits for a client thread that makes no progress: its timeout, within these bounds. */
@@ -72,6 +82,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final Clocks clocks;
     private final ClusterBinding cluster = new ClusterBinding();
     private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger queuedCommands = new AtomicInteger();
     private final List<ClientProducer> producers = new ArrayList<>();
     private final List<ClientConsumer> consumers = new CopyOnWriteArrayList<>();
     private final List<TopicWait> topicWaits = new ArrayList<>();
@@ -79,6 +90,10 @@ final class ClientAgent implements Agent, IdleStrategy {
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private final AtomicInteger progress = new AtomicInteger();
     private final ClientMetrics metrics = new ClientMetrics();
+    private final PrefetchBudget prefetch;
+    private final Semaphore commitMemory = new Semaphore(GroupCommits.MEMORY_BYTES);
+    private final Map<Compression, BatchBuilder> codecs = new ConcurrentHashMap<>();
+    private final FailureLog failures = new FailureLog();
     private volatile boolean progressWanted;
     private volatile boolean draining;
     private volatile @Nullable Transport transport;
@@ -87,6 +102,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     private volatile boolean stopping;
     private boolean interruptLogged;
     private boolean hasJustParked;
+    private boolean isInCommand;
     private @Nullable Context context;
     private @Nullable Throwable failure;
     private @Nullable BrokerDiscovery discovery;
@@ -98,6 +114,7 @@ final class ClientAgent implements Agent, IdleStrategy {
         this.config = config;
         this.transports = transports;
         this.clocks = clocks;
+        this.prefetch = new PrefetchBudget(config.prefetchBytes());
     }
 
     /** Returns a future that the client thread completes once the agent has started. */
@@ -112,6 +129,20 @@ final class ClientAgent implements Agent, IdleStrategy {
 
     ClientMetrics metrics() {
         return metrics;
+    }
+
+    PrefetchBudget prefetch() {
+        return prefetch;
+    }
+
+    Semaphore commitMemory() {
+        return commitMemory;
+    }
+
+    /** Returns the compressor that all producers share, because this thread builds their batches. Thread-safe. */
+    BatchBuilder codec(Compression compression) {
+        return codecs.computeIfAbsent(
+                compression, key -> new BatchBuilder(ProducerBatch.HEADER_BYTES).compression(key));
     }
 
     ClusterBinding cluster() {
@@ -146,9 +177,22 @@ final class ClientAgent implements Agent, IdleStrategy {
     public int doWork() {
         try {
             return cycle();
+        } catch (OutOfMemoryError e) {
+            if (isInCommand) {
+                // It may have been applied in part, and cannot be repeated.
+                throw e;
+            }
+            survive(e);
+            return 0;
         } catch (RuntimeException e) {
             throw new AgentTerminationException(e);
         }
+    }
+
+    /** The host may have filled the heap for a moment. Every step of the cycle can be repeated, except a command. */
+    private void survive(OutOfMemoryError cause) {
+        parkNs = PARK_BUSY_NS;
+        failures.log("network or background work", cause, deadlinesAtNs);
     }
 
     private int cycle() {
@@ -161,7 +205,10 @@ final class ClientAgent implements Agent, IdleStrategy {
             if (command == null) {
                 break;
             }
+            queuedCommands.decrementAndGet();
+            isInCommand = true;
             command.run();
+            isInCommand = false;
             work++;
         }
         final long nowNs = clocks.nanoClock().nanoTime();
@@ -173,6 +220,7 @@ final class ClientAgent implements Agent, IdleStrategy {
             idleNs = Math.min(idleNs, sender.idleNs(nowNs));
         }
         closeProducers();
+        prefetch.tick(nowNs);
         for (int i = 0; i < consumers.size(); i++) {
             work += consumers.get(i).tick(nowNs);
             idleNs = Math.min(idleNs, consumers.get(i).idleNs());
@@ -241,6 +289,8 @@ final class ClientAgent implements Agent, IdleStrategy {
         try {
             transport().park(parkNs);
             hasJustParked = true;
+        } catch (OutOfMemoryError e) {
+            survive(e);
         } catch (RuntimeException e) {
             throw new AgentTerminationException(e);
         }
@@ -375,7 +425,12 @@ final class ClientAgent implements Agent, IdleStrategy {
      */
     void execute(Runnable command) {
         checkOpen();
+        if (queuedCommands.get() >= COMMANDS_MAX && !isOwnThread()) {
+            // A longer wait could deadlock with a callback.
+            LockSupport.parkNanos(this, PARK_BUSY_NS);
+        }
         commands.add(command);
+        queuedCommands.incrementAndGet();
         // Check again: a command queued after the final drain never runs.
         checkOpen();
         wakeUp();
@@ -487,6 +542,7 @@ final class ClientAgent implements Agent, IdleStrategy {
     void add(ClientConsumer consumer) {
         execute(() -> {
             consumers.add(consumer);
+            prefetch.add(consumer.fetcher().share());
             metrics.fetchers().add(consumer.fetcher());
         });
     }

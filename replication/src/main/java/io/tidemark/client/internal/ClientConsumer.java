@@ -73,7 +73,7 @@ final class ClientConsumer implements Consumer {
         this.clock = context.clock();
         this.fetcher = new Fetcher(config, context, chunks);
         this.assignment = new Assignment(config, context.agent(), fetcher);
-        this.reader = new ChunkReader(config, context.agent(), chunks, assignment);
+        this.reader = new ChunkReader(config, context.agent(), chunks, assignment, fetcher);
         this.waits = new ConsumerWaits(context, chunks);
         this.group = config.groupId() == null ? null : new ConsumerGroup(config, context, assignment, fetcher, chunks);
     }
@@ -314,6 +314,7 @@ final class ClientConsumer implements Consumer {
         assigned(partitions).forEach(partition -> partition.pause(paused));
         // Also on resume: a running poll may have passed over the partition's first chunk.
         chunks.stopDelivery();
+        context.agent().wakeUp();
     }
 
     @Override
@@ -361,7 +362,7 @@ final class ClientConsumer implements Consumer {
 
     @Override
     public List<ConsumedRecord> poll(Duration timeout) {
-        final RecordList list = new RecordList(chunks);
+        final RecordList list = new RecordList(chunks, fetcher.share().budget());
         try {
             poll(timeout, list);
         } catch (Throwable e) {
@@ -530,8 +531,8 @@ final class ClientConsumer implements Consumer {
 
     /** Stops all work; later calls throw the given exception. Client thread only. */
     void end(TidemarkException reason) {
-        fetcher.assign(List.of());
         chunks.end(reason);
+        fetcher.close();
         if (group != null) {
             group.end(reason);
         }

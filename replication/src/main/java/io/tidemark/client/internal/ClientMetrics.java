@@ -72,7 +72,7 @@ public final class ClientMetrics {
     }
 
     /** Thread-safe. */
-    List<Metric> snapshot() {
+    List<Metric> snapshot(PrefetchBudget prefetch) {
         final SnapshotBuilder snapshot = new SnapshotBuilder();
         snapshot.add(MetricName.PRODUCER_RECORDS_SENT, recordsSent.get());
         snapshot.add(MetricName.PRODUCER_BATCHES_SENT, batchesSent.get());
@@ -92,6 +92,10 @@ public final class ClientMetrics {
         snapshot.add(MetricName.CONSUMER_ERRORS, consumeErrors.get());
         snapshot.add(MetricName.CONSUMER_FETCH_LATENCY_SECONDS, fetchLatency);
         snapshot.add(MetricName.CONSUMER_BUFFER_USED_BYTES, 0);
+        snapshot.add(
+                MetricName.CONSUMER_PREFETCH_USED_BYTES, prefetch.usedBytes().get());
+        snapshot.add(MetricName.CONSUMER_PREFETCH_LIMIT_BYTES, prefetch.limitBytes());
+        snapshot.add(MetricName.CONSUMER_PREFETCH_DISCARDS, prefetch.discards().get());
         fetchers.forEach(fetcher -> fetcher.addMetrics(snapshot));
         return snapshot.build();
     }

@@ -38,7 +38,15 @@ final class CommittedPositions {
         if (!asked.isEmpty() || !Deadlines.passed(now, askAtNs)) {
             return;
         }
-        final List<AssignedPartition> partitions = fetcher.partitions();
+        try {
+            ask(fetcher.partitions());
+        } catch (OutOfMemoryError e) {
+            asked.clear();
+            throw e;
+        }
+    }
+
+    private void ask(List<AssignedPartition> partitions) {
         for (int i = 0; i < partitions.size(); i++) {
             final AssignedPartition partition = partitions.get(i);
             // The fetcher first binds the partition to a topic id, so that it detects a later recreation.

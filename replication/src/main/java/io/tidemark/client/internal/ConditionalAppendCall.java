@@ -113,9 +113,9 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
     /** Builds the batch once, and returns whether the leader accepts its size. */
     private boolean build(BrokerConnection leader) {
         if (!isBuilt) {
-            isBuilt = true;
             batch.builder()
                     .build(identity.granted().producerId(), identity.granted().producerEpoch(), sequence);
+            isBuilt = true;
         }
         final int bytes = batch.builder().length();
         if (leader.isReady() && bytes > leader.batchBytesMax()) {

@@ -2,6 +2,7 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.LogSlice;
+import io.tidemark.transport.Frame;
 import java.util.UUID;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -23,18 +24,26 @@ final class FetchedChunk {
     private final int length;
     private final @Nullable TidemarkException failure;
     private final @Nullable LogSlice lease;
+    private final PrefetchShare share;
+    private long fetchedAtNs;
     private int readIndex;
     private int pins;
+    private boolean counted;
+    private boolean inUse;
+    private boolean countedAsEvicted;
     private boolean released;
     private boolean idle;
+    private volatile boolean evicted;
 
     private FetchedChunk(
             AssignedPartition source,
+            PrefetchShare share,
             UnsafeBuffer buffer,
             int length,
             @Nullable TidemarkException failure,
             @Nullable LogSlice lease) {
         this.source = source;
+        this.share = share;
         this.generation = source.fetchGeneration();
         this.topicId = source.fetchTopicId();
         this.buffer = buffer;
@@ -43,20 +52,39 @@ final class FetchedChunk {
         this.lease = lease;
     }
 
-    static FetchedChunk copied(AssignedPartition source, UnsafeBuffer copy, int length) {
-        return new FetchedChunk(source, copy, length, null, null);
+    /** Copies the batches of a reply or takes over their lease, and counts them in the share until the release. */
+    static FetchedChunk of(AssignedPartition source, PrefetchShare share, Frame reply, long nowNs) {
+        final LogSlice slice = reply.lease();
+        final FetchedChunk chunk;
+        if (slice == null) {
+            final int length = reply.payloadLength();
+            final PrefetchBudget budget = share.budget();
+            final byte[] copy = budget.buffers().take(length, budget.usedBytes().get());
+            reply.buffer().getBytes(reply.payloadIndex(), copy, 0, length);
+            chunk = new FetchedChunk(source, share, new UnsafeBuffer(copy), length, null, null);
+        } else {
+            final LogSlice lease = new LogSlice();
+            final UnsafeBuffer view = new UnsafeBuffer(slice.buffer(), slice.index(), slice.length());
+            chunk = new FetchedChunk(source, share, view, slice.length(), null, lease);
+            slice.transferTo(lease);
+        }
+        chunk.fetchedAtNs = nowNs;
+        chunk.counted = true;
+        share.add(chunk.cost());
+        return chunk;
     }
 
-    /** Takes over the lease of a slice. */
-    static FetchedChunk leased(AssignedPartition source, LogSlice slice) {
-        final LogSlice lease = new LogSlice();
-        slice.transferTo(lease);
-        final UnsafeBuffer view = new UnsafeBuffer(lease.buffer(), lease.index(), lease.length());
-        return new FetchedChunk(source, view, lease.length(), null, lease);
+    static FetchedChunk failed(AssignedPartition source, PrefetchShare share, TidemarkException failure) {
+        return new FetchedChunk(source, share, new UnsafeBuffer(EMPTY), 0, failure, null);
     }
 
-    static FetchedChunk failed(AssignedPartition source, TidemarkException failure) {
-        return new FetchedChunk(source, new UnsafeBuffer(EMPTY), 0, failure, null);
+    /** A lease counts like a copy, because it may become one. */
+    long cost() {
+        return PrefetchShare.costOf(length);
+    }
+
+    long fetchedAtNs() {
+        return fetchedAtNs;
     }
 
     AssignedPartition source() {
@@ -95,7 +123,7 @@ final class FetchedChunk {
         return failure;
     }
 
-    /** Whether the buffer came from {@link ChunkQueue#buffer}. */
+    /** Whether the buffer came from {@link ChunkBuffers}. */
     boolean isPooled() {
         return lease == null && failure == null;
     }
@@ -115,12 +143,57 @@ final class FetchedChunk {
         }
     }
 
-    /** Closes the lease, now or at the last {@link #unpin}. */
+    /** Marks the chunk as being delivered until {@link #endUse}; false if it was released. */
+    synchronized boolean beginUse() {
+        inUse = !released;
+        return inUse;
+    }
+
+    synchronized void endUse() {
+        inUse = false;
+        if (countedAsEvicted) {
+            countedAsEvicted = false;
+            share.budget().evictedInUseBytes().addAndGet(-cost());
+        }
+    }
+
+    synchronized boolean holdsMemory() {
+        return counted;
+    }
+
+    /** Releases the chunk although it was not consumed. Returns false if it was released before. */
+    synchronized boolean evict() {
+        if (released) {
+            return false;
+        }
+        evicted = true;
+        if (inUse) {
+            countedAsEvicted = true;
+            share.budget().evictedInUseBytes().addAndGet(cost());
+        }
+        release();
+        return true;
+    }
+
+    boolean isEvicted() {
+        return evicted;
+    }
+
+    /** Frees the batches, now or at the last {@link #unpin}. */
     synchronized void release() {
         released = true;
-        if (pins == 0 && lease != null) {
+        if (counted) {
+            counted = false;
+            share.add(-cost());
+        }
+        if (pins == 0 && buffer.capacity() > 0) {
+            final byte[] array = buffer.byteArray();
             buffer.wrap(EMPTY);
-            lease.close();
+            if (lease != null) {
+                lease.close();
+            } else {
+                share.budget().buffers().recycle(array);
+            }
         }
     }
 

@@ -22,9 +22,9 @@ import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Fetches for one consumer, with one request in flight and at most {@link #CHUNKS_MAX} unconsumed replies per
  * partition. Client thread only.
+ *
+ * <p>Partitions with a backlog take turns to reserve memory and read. A partition at its end keeps a read waiting at
+ * the leader without a reservation, because there may be thousands. A reply for which there is no memory is discarded,
+ * and its partition then has a backlog.
  */
 final class Fetcher {
     /** Chunks per partition that are fetched ahead of the consumer. */
@@ -44,8 +48,10 @@ final class Fetcher {
     private static final long REJECTION_INTERVAL_NS = 1_000_000_000L;
     private static final long WAIT_MAX_NS = 60_000_000_000L;
     private static final long RETRY_PAUSE_NS = 20_000_000L;
+    private static final long BUSY_PAUSE_NS = 100_000_000L;
     private static final long LEASE_IDLE_NS = 1_000_000_000L;
     private static final long PARK_NS = 20_000_000L;
+    private static final long MEMORY_PARK_NS = 5_000_000L;
     private static final long FOREVER_NS = Deadlines.FOREVER_NS;
 
     /** A longer poll counts as overdue, so that it cannot hide a silent leader. */
@@ -54,6 +60,9 @@ final class Fetcher {
     private final ConsumerConfig config;
     private final ClientAgent.Context context;
     private final ChunkQueue chunks;
+    private final PrefetchShare share;
+    private final BatchDecoder.Slot decoders;
+    private final ReadReservations reservations;
     private final long maxWaitNs;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
@@ -66,10 +75,20 @@ final class Fetcher {
     private long reportRejectionAtNs;
     private long idleNs = FOREVER_NS;
 
+    /** The index of the partition that is next to get memory. */
+    private int turn;
+
+    private boolean isBlocked;
+    private boolean hasPaused;
+    private int backlogs;
+
     Fetcher(ConsumerConfig config, ClientAgent.Context context, ChunkQueue chunks) {
         this.config = config;
         this.context = context;
         this.chunks = chunks;
+        this.share = new PrefetchShare(context.agent().prefetch(), chunks);
+        this.decoders = new BatchDecoder.Slot(share.budget());
+        this.reservations = new ReadReservations(share);
         this.detachAtNs = context.clock().nanoTime();
         this.warnAtNs = detachAtNs;
         this.reportRejectionAtNs = detachAtNs;
@@ -79,6 +98,22 @@ final class Fetcher {
     /** Replaces the assignment. The list must be immutable. */
     void assign(List<AssignedPartition> assigned) {
         partitions = assigned;
+        backlogs = assigned.size();
+    }
+
+    PrefetchShare share() {
+        return share;
+    }
+
+    BatchDecoder.Slot decoders() {
+        return decoders;
+    }
+
+    void close() {
+        assign(List.of());
+        reservations.releaseAll();
+        decoders.close();
+        share.budget().remove(share);
     }
 
     List<AssignedPartition> partitions() {
@@ -92,26 +127,53 @@ final class Fetcher {
         if (Deadlines.passed(now, detachAtNs)) {
             detachAtNs = Deadlines.after(now, LEASE_IDLE_NS);
             chunks.detachIdle();
+            decoders.dropIfIdle();
             warnIfStalled();
         }
+        reservations.expire(now);
+        final List<AssignedPartition> all = partitions;
+        final int first = turn < all.size() ? turn : 0;
+        isBlocked = false;
+        boolean paused = false;
+        int behind = 0;
         int sent = 0;
-        for (int i = 0; i < partitions.size(); i++) {
-            final AssignedPartition partition = partitions.get(i);
-            if (partition.wantsFetch(now, CHUNKS_MAX)) {
-                partition.fetchDue(now);
-                if (fetch(partition)) {
-                    sent++;
-                } else {
-                    idleNs = PARK_NS;
-                }
-            } else if (partition.isBackingOff(now)) {
-                idleNs = PARK_NS;
-            } else if (partition.isFetchTopicGone()) {
-                context.metadata().markInUse();
-                partition.fetchTopicGone(context.metadata().isGone(partition.topic()));
-            }
+        for (int i = 0; i < all.size(); i++) {
+            final int index = first + i < all.size() ? first + i : first + i - all.size();
+            final AssignedPartition partition = all.get(index);
+            paused |= partition.isPaused();
+            behind += partition.fetchHasBacklog() && !partition.isPaused() ? 1 : 0;
+            final boolean wasBlocked = isBlocked;
+            sent += tick(partition) ? 1 : 0;
+            turn = isBlocked && !wasBlocked ? index : turn;
         }
+        if (share.onTick(isBlocked) || (paused && !hasPaused)) {
+            idleNs = Math.min(idleNs, MEMORY_PARK_NS);
+        }
+        hasPaused = paused;
+        backlogs = behind;
         return sent;
+    }
+
+    /** Returns whether a request was sent. */
+    private boolean tick(AssignedPartition partition) {
+        if (partition.wantsFetch(nowNs, CHUNKS_MAX)) {
+            if (partition.fetchOffset() >= 0 && (partition.isPaused() || (isBlocked && partition.fetchHasBacklog()))) {
+                partition.fetchPostponed();
+                return false;
+            }
+            partition.fetchDue(nowNs);
+            final boolean wasBlocked = isBlocked;
+            if (fetch(partition)) {
+                return true;
+            }
+            idleNs = isBlocked == wasBlocked ? PARK_NS : idleNs;
+        } else if (partition.isBackingOff(nowNs)) {
+            idleNs = PARK_NS;
+        } else if (partition.isFetchTopicGone()) {
+            context.metadata().markInUse();
+            partition.fetchTopicGone(context.metadata().isGone(partition.topic()));
+        }
+        return false;
     }
 
     /** Returns how long the client thread may park before this fetcher has work. */
@@ -124,7 +186,8 @@ final class Fetcher {
         if (!chunks.isOpen()) {
             return;
         }
-        chunks.forEach(chunk -> snapshot.add(MetricName.CONSUMER_BUFFER_USED_BYTES, chunk.length()));
+        chunks.forEach(
+                chunk -> snapshot.add(MetricName.CONSUMER_BUFFER_USED_BYTES, chunk.isEvicted() ? 0 : chunk.length()));
         final String group = Objects.requireNonNullElse(config.groupId(), "");
         for (AssignedPartition partition : partitions) {
             final long lag = partition.lag();
@@ -186,9 +249,27 @@ final class Fetcher {
             context.metadata().poll();
             return false;
         }
+        final boolean isBacklog = partition.fetchOffset() >= 0 && partition.fetchHasBacklog();
+        final int maxBytes =
+                Math.min(config.fetchMaxBytes(), share.readBytes(isBacklog ? backlogs : partitions.size(), isBacklog));
+        final long cost = isBacklog ? PrefetchShare.costOf(Math.max(maxBytes, partition.fetchBatchBytes())) : 0;
+        if (isBacklog && connection.hasLateReads()) {
+            return false;
+        }
+        if (isBacklog && !share.admit(cost, hasPaused, nowNs)) {
+            isBlocked = true;
+            partition.fetchPostponed();
+            return false;
+        }
+        send(new Request(partition, maxBytes), connection, topicId, cost);
+        return true;
+    }
+
+    private void send(Request request, BrokerConnection connection, UUID topicId, long reservedBytes) {
+        final AssignedPartition partition = request.partition;
+        final LeaderRoute route = partition.fetchRoute();
         final long correlationId = connection.nextCorrelationId();
-        final boolean resolve = partition.fetchOffset() < 0;
-        if (resolve) {
+        if (request.resolve) {
             writer.offsetsRequest()
                     .correlationId(correlationId)
                     .topicIdHigh(topicId.getMostSignificantBits())
@@ -203,27 +284,25 @@ final class Fetcher {
                     .partition(partition.partition())
                     .leaderEpoch(route.leaderEpoch())
                     .fetchOffset(partition.fetchOffset())
-                    .maxBytes(config.fetchMaxBytes())
-                    .maxWaitMs((int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
+                    .maxBytes(request.maxBytes)
+                    .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
                     .lastFetchedEpoch(partition.fetchedEpochs().last());
         }
-        final long waitNs = context.requestTimeoutNs() + maxWaitNs;
-        connection.request(
-                correlationId,
-                writer,
-                Deadlines.after(nowNs, waitNs),
-                new Request(partition, partition.fetchGeneration(), resolve));
+        if (reservedBytes > 0) {
+            request.reservation = reservations.add(reservedBytes, connection, !partition.fetchIsSlow(), nowNs);
+        }
         partition.fetchBegun();
-        return true;
+        connection.request(
+                correlationId, writer, Deadlines.after(nowNs, context.requestTimeoutNs() + maxWaitNs), request);
     }
 
     /** Makes one poll throw. The partition keeps trying, because the broker's credentials may be corrected. */
     private void reportRejection(AssignedPartition partition, @Nullable TidemarkException failure) {
         if (failure != null
                 && Deadlines.passed(nowNs, reportRejectionAtNs)
-                && partition.chunks().compareAndSet(0, 1)) {
+                && partition.chunks().get() == 0) {
             reportRejectionAtNs = Deadlines.after(nowNs, REJECTION_INTERVAL_NS);
-            chunks.add(FetchedChunk.failed(partition, failure));
+            report(partition, failure);
         }
     }
 
@@ -284,15 +363,16 @@ final class Fetcher {
     /** Starts at an offset where no record can be read yet, so that only a lookup can provide an epoch. */
     private void startAtEnd(AssignedPartition partition, long offset) {
         final int generation = partition.fetchGeneration();
+        final CompletableFuture<Integer> search = EpochSearch.epochBefore(context, partition.name(), offset);
         partition.fetchBegun();
-        final var unused = EpochSearch.epochBefore(context, partition.name(), offset)
-                .thenAccept(epoch -> {
-                    if (partition.fetchEnded(generation)) {
-                        partition.fetchedEpochs().clear();
-                        startAt(partition, offset, epoch);
-                        partition.fetchLacksEpoch(false);
-                    }
-                });
+        final var unused = search.thenAccept(epoch -> {
+            if (partition.fetchEnded(generation)) {
+                partition.fetchedEpochs().clear();
+                startAt(partition, offset, epoch);
+                partition.fetchLacksEpoch(false);
+                partition.fetchHasBacklog(false);
+            }
+        });
     }
 
     private void onOffsets(AssignedPartition partition, Frame frame) {
@@ -310,21 +390,25 @@ final class Fetcher {
         }
     }
 
-    private void onRecords(AssignedPartition partition, Frame frame, long sentNs) {
+    private void onRecords(AssignedPartition partition, Frame frame, Request request) {
         final ConsumeReplyDecoder reply =
                 reader.consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
             partition.fetchedHighWatermark(reply.highWatermark());
+            partition.fetchHasBacklog(frame.payloadLength() > 0 || frame.lease() != null);
         }
         if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
             onDiverged(partition, partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
+        } else if (code == ErrorCode.CORRUPT_BATCH) {
+            // The leader's own log is corrupt, and an operator may have to restore it.
+            onDenied(partition, cannotRead(partition, code, reply.message()));
         } else if (code != ErrorCode.NONE) {
             onError(partition, code, reply.message());
-        } else if (frame.payloadLength() > 0 || frame.lease() != null) {
-            take(partition, frame, sentNs);
+        } else if (partition.fetchHasBacklog()) {
+            take(partition, frame, request, reply.highWatermark());
         } else if (partition.fetchLacksEpoch() && partition.fetchOffset() == reply.highWatermark()) {
             startAtEnd(partition, partition.fetchOffset());
         } else {
@@ -343,42 +427,48 @@ final class Fetcher {
         }
     }
 
-    private void take(AssignedPartition partition, Frame frame, long sentNs) {
+    private void take(AssignedPartition partition, Frame frame, Request request, long highWatermark) {
         final LogSlice lease = frame.lease();
+        final int bytes = lease == null ? frame.payloadLength() : lease.length();
+        final long arrivedNs = context.clock().nanoTime();
+        context.agent().metrics().onFetched(bytes, arrivedNs - request.sentNs);
+        final long cost = PrefetchShare.costOf(bytes);
+        final boolean fits = cost <= request.reservedBytes || share.admit(cost, hasPaused, arrivedNs);
+        partition.fetchReplied(
+                bytes > request.maxBytes ? bytes : 0,
+                !fits && request.reservation != null && (request.reservedBytes == 0 || partition.fetchIsSlow()));
+        if (!fits) {
+            share.budget().discards().add(1);
+            partition.fetchedTo(partition.fetchOffset());
+            return;
+        }
+        // Before the fetch state changes, because the copy can fail for lack of memory.
+        final FetchedChunk chunk = FetchedChunk.of(partition, share, frame, arrivedNs);
         final long next;
         try {
-            next = lease == null
-                    ? nextOffset(partition, frame.buffer(), frame.payloadIndex(), frame.payloadLength())
-                    : nextOffset(partition, lease.buffer(), lease.index(), lease.length());
+            next = nextOffset(partition, chunk.buffer(), bytes);
         } catch (InvalidBatchException | InternalError e) {
             // An InternalError is how the JVM reports an I/O error on a mapped segment.
+            chunk.release();
             onError(partition, ErrorCode.CORRUPT_BATCH, String.valueOf(e.getMessage()));
             return;
         }
         if (next <= partition.fetchOffset()) {
             // A valid reply must extend past the fetch offset.
+            chunk.release();
             onError(partition, ErrorCode.CORRUPT_BATCH, "batches end at offset " + next);
             return;
         }
-        final int bytes = lease == null ? frame.payloadLength() : lease.length();
-        context.agent().metrics().onFetched(bytes, context.clock().nanoTime() - sentNs);
-        // Before the fetch offset moves, because the copy can fail for lack of memory.
-        final FetchedChunk chunk = lease == null ? copy(partition, frame) : FetchedChunk.leased(partition, lease);
+        share.onChunkAdded();
+        chunks.add(chunk);
         partition.fetchLacksEpoch(false);
         partition.fetchedTo(next);
-        partition.chunks().incrementAndGet();
-        chunks.add(chunk);
+        partition.fetchHasBacklog(next < highWatermark);
+        chunks.signal();
     }
 
-    private FetchedChunk copy(AssignedPartition partition, Frame frame) {
-        final UnsafeBuffer copy = chunks.buffer(frame.payloadLength());
-        frame.buffer().getBytes(frame.payloadIndex(), copy, 0, frame.payloadLength());
-        return FetchedChunk.copied(partition, copy, frame.payloadLength());
-    }
-
-    private long nextOffset(AssignedPartition partition, DirectBuffer batches, int index, int length) {
-        int at = index;
-        final int limit = index + length;
+    private long nextOffset(AssignedPartition partition, DirectBuffer batches, int limit) {
+        int at = 0;
         long next = -1;
         while (at < limit) {
             batch.wrap(batches, at, limit - at);
@@ -411,41 +501,44 @@ final class Fetcher {
             context.metadata().refresh();
             lastFailure = code + ": " + text;
             context.agent().metrics().onFetchRetried();
-            partition.fetchLater(Deadlines.after(nowNs, RETRY_PAUSE_NS));
+            partition.fetchLater(Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
         } else if (AccessFailures.includes(code)) {
             onDenied(partition, AccessFailures.of(code, text));
         } else {
-            stop(
-                    partition,
-                    new TidemarkException(
-                            code,
-                            "cannot read: topic=" + partition.topic() + ", partition=" + partition.partition()
-                                    + ", position="
-                                    + partition.fetchOffset() + ", code=" + code + ", text="
-                                    + (text.isEmpty() ? code.text() : text),
-                            null));
+            stop(partition, cannotRead(partition, code, text));
         }
+    }
+
+    private static TidemarkException cannotRead(AssignedPartition partition, ErrorCode code, String text) {
+        return new TidemarkException(
+                code,
+                "cannot read: topic=" + partition.topic() + ", partition=" + partition.partition() + ", position="
+                        + partition.fetchOffset() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text),
+                null);
     }
 
     void onTopicDenied(AssignedPartition partition) {
         onDenied(partition, context.metadata().denial(Right.READ, ResourceType.TOPIC, partition.topic()));
     }
 
-    /** Makes a poll throw, and tries again later, because the right may be granted. */
+    /** Makes a poll throw, and tries again later, because the right may be granted or the log repaired. */
     private void onDenied(AssignedPartition partition, TidemarkException denial) {
         context.agent().metrics().onConsumeFailed();
         partition.fetchDeniedUntil(Deadlines.after(nowNs, REJECTION_INTERVAL_NS));
         if (partition.chunks().get() <= CHUNKS_MAX) {
-            partition.chunks().incrementAndGet();
-            chunks.add(FetchedChunk.failed(partition, denial));
+            report(partition, denial);
         }
     }
 
     private void stop(AssignedPartition partition, TidemarkException failure) {
         context.agent().metrics().onConsumeFailed();
+        report(partition, failure);
         partition.fetchStop();
-        partition.chunks().incrementAndGet();
-        chunks.add(FetchedChunk.failed(partition, failure));
+    }
+
+    private void report(AssignedPartition partition, TidemarkException failure) {
+        chunks.add(FetchedChunk.failed(partition, share, failure));
+        chunks.signal();
     }
 
     /** A request that waits for its reply. */
@@ -453,23 +546,42 @@ final class Fetcher {
         private final AssignedPartition partition;
         private final int generation;
         private final boolean resolve;
+        private final int maxBytes;
         private final long sentNs = nowNs;
+        private ReadReservations.@Nullable Reservation reservation;
 
-        Request(AssignedPartition partition, int generation, boolean resolve) {
+        /** What was still reserved when the request ended. */
+        private long reservedBytes;
+
+        private boolean hasEnded;
+        private boolean isCurrent;
+
+        Request(AssignedPartition partition, int maxBytes) {
             this.partition = partition;
-            this.generation = generation;
-            this.resolve = resolve;
+            this.generation = partition.fetchGeneration();
+            this.resolve = partition.fetchOffset() < 0;
+            this.maxBytes = maxBytes;
+        }
+
+        /** Returns false if a seek has abandoned the request. */
+        private boolean end() {
+            if (!hasEnded) {
+                hasEnded = true;
+                reservedBytes = reservation == null ? 0 : reservation.end();
+                isCurrent = partition.fetchEnded(generation) && chunks.isOpen();
+            }
+            return isCurrent;
         }
 
         @Override
         public void onReply(Frame frame) {
-            if (!partition.fetchEnded(generation)) {
+            if (!end()) {
                 return;
             }
             if (resolve) {
                 onOffsets(partition, frame);
             } else {
-                onRecords(partition, frame, sentNs);
+                onRecords(partition, frame, this);
             }
         }
 
@@ -485,7 +597,7 @@ final class Fetcher {
 
         @Override
         public void onLost(String reason) {
-            if (partition.fetchEnded(generation)) {
+            if (end()) {
                 onError(partition, ErrorCode.REQUEST_TIMED_OUT, reason);
             }
         }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
@@ -19,15 +20,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Turns a consumer's positions and explicit offsets into commit requests. Consumer thread only, except where noted. */
 final class GroupCommits {
+    /** The heap for the incomplete commits of all consumers of a client. */
+    static final int MEMORY_BYTES = 8 * 1024 * 1024;
+
+    private static final int COMMIT_BYTES = 512;
+    private static final int OFFSET_BYTES = 160;
+    private static final int MEMORY_WAIT_SECONDS = 2;
     private static final int METADATA_BYTES_MAX = 4096;
 
     private final ClientAgent.Context context;
     private final Assignment assignment;
     private final Fetcher fetcher;
     private final GroupRequests requests;
+    private final AtomicInteger incomplete = new AtomicInteger();
+    private boolean isStalled;
 
     GroupCommits(ClientAgent.Context context, Assignment assignment, Fetcher fetcher, GroupRequests requests) {
         this.context = context;
@@ -93,14 +105,53 @@ final class GroupCommits {
             return CompletableFuture.completedFuture(reported);
         }
         final CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> result = new CompletableFuture<>();
+        final int bytes = bytesOf(commit);
+        if (!reserve(bytes)) {
+            return CompletableFuture.failedFuture(
+                    new BackPressureException("too many commits are waiting for their coordinator: group="
+                            + requests.group() + ", commits=" + incomplete.get()
+                            + "; this one was not sent; commit less often, or wait for the results"));
+        }
+        final var unused = result.whenComplete((offsets, failure) -> {
+            context.agent().commitMemory().release(bytes);
+            incomplete.decrementAndGet();
+        });
         context.agent().execute(() -> {
             try {
                 enqueue(commit, reported, result);
             } catch (TidemarkException e) {
                 result.completeExceptionally(e);
+            } catch (OutOfMemoryError e) {
+                result.completeExceptionally(new TidemarkException(
+                        ErrorCode.INTERNAL, "the client ran out of memory: group=" + requests.group(), e, true));
             }
         });
         return result;
+    }
+
+    /** A consumer's only commit counts as nothing, so that a group without a coordinator cannot stop the others. */
+    private int bytesOf(Commit commit) {
+        long bytes = COMMIT_BYTES;
+        for (OffsetAndMetadata offset : commit.offsets.values()) {
+            bytes += OFFSET_BYTES + offset.metadata().length();
+        }
+        return incomplete.get() == 0 ? 0 : (int) Math.min(MEMORY_BYTES / 4, bytes);
+    }
+
+    /** Waits briefly for earlier commits, unless the previous wait was in vain. */
+    private boolean reserve(int bytes) {
+        final Semaphore memory = context.agent().commitMemory();
+        boolean reserved = memory.tryAcquire(bytes);
+        try {
+            if (!reserved && !isStalled && !context.agent().isOwnThread()) {
+                reserved = memory.tryAcquire(bytes, MEMORY_WAIT_SECONDS, TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        isStalled = !reserved;
+        incomplete.addAndGet(reserved ? 1 : 0);
+        return reserved;
     }
 
     /** If a log start cannot be looked up, the other offsets are stored and the result fails. Client thread only. */

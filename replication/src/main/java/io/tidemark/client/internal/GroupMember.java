@@ -77,6 +77,7 @@ final class GroupMember {
     private int generation = -1;
     private int forcedRebalances;
     private boolean mustCheckCoverage;
+    private boolean isInStep;
     private List<GroupReply.Member> members = List.of();
     private @Nullable GroupCall call;
     private long nowNs;
@@ -166,6 +167,17 @@ final class GroupMember {
 
     void tick(long now) {
         nowNs = now;
+        if (isInStep && !topics.isEmpty()) {
+            // The previous step ran out of memory and may have dropped a reply. The next poll joins again.
+            leave();
+            publish(new Lost(join, null));
+        }
+        isInStep = true;
+        step(now);
+        isInStep = false;
+    }
+
+    private void step(long now) {
         if (call != null && call.result().isDone()) {
             final GroupReply reply = GroupRequests.replyOf(call.result());
             call = null;

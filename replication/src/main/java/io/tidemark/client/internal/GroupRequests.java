@@ -85,8 +85,9 @@ final class GroupRequests {
                 && earlier.member().equals(later.member())
                 && earlier.offsets().size() + later.offsets().size() <= GroupCodec.ELEMENTS_MAX) {
             // Merging keeps the queue short when commits are made faster than they are replicated.
+            final Queued merged = new Queued(merge(earlier, later), null, last.callbacks);
             queue.removeLast();
-            queue.add(new Queued(merge(earlier, later), null, last.callbacks));
+            queue.add(merged);
         } else {
             queue.add(new Queued(request, null, new ArrayList<>()));
         }
@@ -116,7 +117,9 @@ final class GroupRequests {
 
     void finishCall() {
         if (call != null && call.result().isDone()) {
-            finish(queue.remove(), call);
+            // Removed last, so that the callbacks run again if one of them fails for lack of memory.
+            finish(queue.getFirst(), call);
+            queue.remove();
             call = null;
         }
     }

@@ -147,23 +147,23 @@ final class Metadata {
             if (!running.result().isDone()) {
                 return;
             }
-            call = null;
             if (running.result().isCompletedExceptionally()) {
                 refresh();
             } else {
                 update(running.result().join());
                 completed = started;
             }
+            call = null;
         }
         if (started == 0 || nowNs - askedAtNs >= refreshAtAgeNs) {
             if (started == completed) {
                 started++;
                 waitingSinceNs = nowNs;
             }
-            refreshAtAgeNs = AGE_MAX_NS;
-            askedAtNs = nowNs;
             call = calls.add(new MetadataCall(
                     Collections.unmodifiableSet(new TreeSet<>(topics)), 0, Deadlines.after(nowNs, CALL_NS)));
+            refreshAtAgeNs = AGE_MAX_NS;
+            askedAtNs = nowNs;
         }
     }
 }

@@ -14,14 +14,19 @@ final class RecordList implements RecordHandler {
     /** Counted after decompression, so that the fetch size does not bound it. */
     private static final int BYTES_MAX = 4 * 1024 * 1024;
 
+    /** The lists of many consumers share four times the client's prefetch limit, but each may have this much. */
+    private static final int BYTES_MIN = 256 * 1024;
+
     /** An estimate of the heap that a record or header takes besides its data. */
     private static final int OBJECT_BYTES = 100;
 
     private final List<ConsumedRecord> records = new ArrayList<>();
     private final ChunkQueue chunks;
+    private final long bytesMax;
     private long bytes;
 
-    RecordList(ChunkQueue chunks) {
+    RecordList(ChunkQueue chunks, PrefetchBudget budget) {
+        this.bytesMax = Math.max(BYTES_MIN, Math.min(BYTES_MAX, 4 * budget.bytesPerConsumer()));
         this.chunks = chunks;
     }
 
@@ -33,7 +38,7 @@ final class RecordList implements RecordHandler {
     public void onRecord(RecordView record) {
         final List<RecordHeader> headers = headersOf(record);
         bytes += (long) OBJECT_BYTES + record.keyLength() + record.valueLength();
-        if (bytes >= BYTES_MAX) {
+        if (bytes >= bytesMax) {
             chunks.stopDelivery();
         }
         // Last, so that the record is in the list only if this method returns.

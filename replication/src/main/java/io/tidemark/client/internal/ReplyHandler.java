@@ -2,12 +2,12 @@ package io.tidemark.client.internal;
 
 import io.tidemark.transport.Frame;
 
-/** Receives the outcome of a request. Exactly one method is called, on the client thread. */
+/** Receives the outcome of a request. One method is called on the client thread, or both if the first throws. */
 interface ReplyHandler {
     /** Handles the reply. The frame is valid only during this call. */
     void onReply(Frame frame);
 
-    /** Called when no reply will arrive. The broker may still have processed the request. */
+    /** Called when no reply will arrive, or {@link #onReply} failed. The broker may have processed the request. */
     void onLost(String reason);
 
     /** Returns how long a healthy broker may hold the request, as for a long poll. */

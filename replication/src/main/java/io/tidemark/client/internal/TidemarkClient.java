@@ -142,7 +142,7 @@ public final class TidemarkClient implements Client {
 
     @Override
     public List<Metric> metrics() {
-        return agent.metrics().snapshot();
+        return agent.metrics().snapshot(agent.prefetch());
     }
 
     ClientAgent.Context context() {

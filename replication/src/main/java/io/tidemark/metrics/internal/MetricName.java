@@ -95,6 +95,10 @@ public enum MetricName {
     CONSUMER_RETRIES(COUNTER, "Fetches that failed and are repeated"),
     CONSUMER_FETCH_LATENCY_SECONDS(HISTOGRAM, "Duration of fetches that returned records, including the wait for them"),
     CONSUMER_BUFFER_USED_BYTES(GAUGE, "Bytes of fetch replies that are not completely consumed"),
+    CONSUMER_PREFETCH_USED_BYTES(GAUGE, "Memory of fetched replies, and reserved for reads in flight"),
+    CONSUMER_PREFETCH_LIMIT_BYTES(GAUGE, "The limit of that memory, for all consumers of the client"),
+    CONSUMER_PREFETCH_DISCARDS(
+            COUNTER, "Replies that were discarded or evicted for lack of memory, to be fetched again"),
     CONSUMER_LAG_RECORDS(
             GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition");
 

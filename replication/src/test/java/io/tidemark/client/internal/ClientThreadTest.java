@@ -49,7 +49,7 @@ class ClientThreadTest {
 
     private long nanoTime() {
         if (Thread.currentThread().getName().equals("tidemark-client") && isBroken.getAndSet(false)) {
-            throw new OutOfMemoryError("injected");
+            throw new LinkageError("injected");
         }
         return SystemNanoClock.INSTANCE.nanoTime();
     }
@@ -91,7 +91,7 @@ class ClientThreadTest {
 
     @Test
     void shouldFailWhatIsInFlightAfterAnError() {
-        assertEndsWith("OutOfMemoryError: injected", () -> isBroken.set(true));
+        assertEndsWith("LinkageError: injected", () -> isBroken.set(true));
     }
 
     @Test

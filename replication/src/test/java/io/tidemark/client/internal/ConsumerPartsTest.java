@@ -9,6 +9,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.client.Producer;
 import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.GroupReply;
@@ -67,6 +68,32 @@ class ConsumerPartsTest {
                 String.valueOf(assertThrows(IllegalArgumentException.class, () -> ConsumerConfig.from(properties))
                         .getMessage());
         assertTrue(message.contains("enable.auto.commit=yes") && message.contains("sessionTimeout="), message);
+    }
+
+    @Test
+    void shouldReadFromOneBrokerWhileAnotherHoldsReservedReads() {
+        try (FakeCluster cluster = new FakeCluster(2)) {
+            cluster.createTopic("t", 20);
+            ClientConfig config = ClientConfig.builder().prefetchBytes(4096).build();
+            try (Client client = Client.connect(cluster.addresses(), config);
+                    Producer producer = client.producer();
+                    Consumer consumer = client.consumer()) {
+                for (int partition = 0; partition < 20; partition++) {
+                    producer.send("t", partition, null, new byte[1]).join();
+                }
+                consumer.assign("t");
+                consumer.pause(consumer.assignment());
+                consumer.assignment().forEach(name -> consumer.seek(name.topic(), name.partition(), 0));
+                cluster.on(() -> cluster.frozen = 1);
+                consumer.resume(consumer.assignment());
+                for (int read = 0; read < 10; ) {
+                    // Shorter than the request timeout, which would also free the memory.
+                    int count = consumer.poll(Duration.ofSeconds(25), record -> {});
+                    assertTrue(count > 0, "read=" + read);
+                    read += count;
+                }
+            }
+        }
     }
 
     @Test
