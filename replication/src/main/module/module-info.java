@@ -4,6 +4,7 @@ module tidemark.replication {
     requires transitive io.tidemark.log;
     requires com.fasterxml.jackson.core;
     requires com.lmax.disruptor;
+    requires java.management;
     requires org.slf4j;
 
     // For the relocated Netty.

@@ -3,9 +3,7 @@ package io.tidemark.client.internal;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.metrics.internal.Counter;
 import java.util.ArrayDeque;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * and cost the brokers less per byte. A larger record gets a batch of its own, which is not reused. Both count as
  * several batches. Thread-safe.
  *
- * <p>The lock lets application threads wait for memory in arrival order. It is taken once per batch, not per record.
+ * <p>Threads get batches in arrival order, and only the first is woken. The monitor is taken once per batch, not per
+ * record. The pool also stops growing when the JVM is short of direct memory, and shrinks when it is not used.
  */
 final class BatchPool {
     private static final int GROWTH = 4;
@@ -22,29 +21,37 @@ final class BatchPool {
     /** In a smaller pool, grown batches would leave too little memory for other partitions. */
     private static final int GROWTH_BATCHES_MIN = 128;
 
+    /** A limit on callbacks is spread over at least this much memory, so that it does not bind a small buffer. */
+    private static final long CALLBACK_SPREAD_BYTES = 32L << 20;
+
+    private static final long TRIM_NS = 5_000_000_000L;
+
     private final int batchBytes;
     private final int grownBytes;
     private final BatchBuilder codec;
     private final int batchesMax;
-    private final ReentrantLock lock = new ReentrantLock(true);
-    private final Condition returned = lock.newCondition();
     private final ArrayDeque<ProducerBatch> free = new ArrayDeque<>();
     private final ArrayDeque<ProducerBatch> freeGrown = new ArrayDeque<>();
+    private final ArrayDeque<Thread> waiters = new ArrayDeque<>();
     private final BatchLimit limit;
+    private final HostMemory host;
+    private final double callbacksPerByte;
     private final Counter inUse = new Counter();
-
-    /** A thread that waits for a large batch. It goes first, because smaller requests could starve it. */
-    private @Nullable Thread reservedFor;
-
-    private final AtomicInteger waiters = new AtomicInteger();
+    private volatile boolean hasWaiters;
+    private volatile boolean limitedByHost;
     private boolean closed;
+    private long peakInUse;
+    private long trimmedAtNs;
 
-    BatchPool(int batchBytes, long bufferBytes, boolean mayGrow, BatchBuilder codec, BatchLimit limit) {
+    BatchPool(
+            int batchBytes, long bufferBytes, boolean mayGrow, BatchBuilder codec, BatchLimit limit, HostMemory host) {
         this.limit = limit;
+        this.host = host;
         this.batchBytes = Math.max(1, batchBytes);
         this.codec = codec;
         this.batchesMax = (int) Math.min(Integer.MAX_VALUE, Math.max(1, bufferBytes / this.batchBytes));
         this.grownBytes = this.batchBytes * (mayGrow && batchesMax >= GROWTH_BATCHES_MIN ? GROWTH : 1);
+        this.callbacksPerByte = (double) host.callbacksMax() / Math.max(CALLBACK_SPREAD_BYTES, bufferBytes);
     }
 
     /** Returns the size to which a batch that starts with this record should be filled. */
@@ -56,26 +63,46 @@ final class BatchPool {
 
     /** Returns a batch with room for a record of this size, or null if the pool is exhausted or closed. */
     @Nullable
-    ProducerBatch tryAcquire(int contentBytes, int fillBytes) {
+    synchronized ProducerBatch tryAcquire(int contentBytes, int fillBytes) {
         final int capacity = capacityFor(contentBytes, fillBytes);
-        lock.lock();
-        try {
-            if (closed || !isAvailable(capacity)) {
-                return null;
-            }
-            ProducerBatch batch = isPooled(capacity) ? freeList(capacity).pollFirst() : null;
-            if (batch == null) {
-                while (free.size() + (long) GROWTH * freeGrown.size() > batchesMax - inUse.get() - weight(capacity)) {
-                    (free.isEmpty() ? freeGrown : free).removeLast().free();
-                }
-                batch = new ProducerBatch(capacity, codec);
-            }
-            inUse.add(weight(capacity));
-            batch.fillTo(fillBytes);
-            return batch;
-        } finally {
-            lock.unlock();
+        if (closed || !isAvailable(capacity)) {
+            return null;
         }
+        ProducerBatch batch = isPooled(capacity) ? freeList(capacity).pollFirst() : null;
+        if (batch == null) {
+            freeAbove(limitedByHost ? 0 : batchesMax - inUse.get() - weight(capacity));
+            batch = new ProducerBatch(capacity, codec, (int) Math.max(1, callbacksPerByte * capacity));
+        }
+        inUse.add(weight(capacity));
+        peakInUse = Math.max(peakInUse, inUse.get());
+        batch.fillTo(fillBytes);
+        return batch;
+    }
+
+    private long freeWeight() {
+        return free.size() + (long) GROWTH * freeGrown.size();
+    }
+
+    private void freeAbove(long weight) {
+        while (freeWeight() > weight) {
+            (free.isEmpty() ? freeGrown : free).removeLast().free();
+        }
+    }
+
+    /** Every few seconds, frees the batches that were not needed meanwhile. Client thread only. */
+    void trim(long nowNs) {
+        if (Math.abs(nowNs - trimmedAtNs) >= TRIM_NS) {
+            trimmedAtNs = nowNs;
+            synchronized (this) {
+                freeAbove(Math.max(1, 2 * peakInUse - inUse.get()));
+                peakInUse = inUse.get();
+            }
+        }
+    }
+
+    /** Returns the setting that keeps a send waiting. */
+    String limitName() {
+        return limitedByHost ? "-XX:MaxDirectMemorySize, because the JVM is short of direct memory" : "bufferBytes";
     }
 
     long usedBytes() {
@@ -110,80 +137,86 @@ final class BatchPool {
     }
 
     private boolean isAvailable(int capacity) {
-        return weight(capacity) <= batchesMax - inUse.get()
-                && (reservedFor == null || reservedFor == Thread.currentThread());
-    }
-
-    /** Waits until a batch may be available. Returns false on timeout. {@link #stopWaiting} must follow. */
-    boolean await(int contentBytes, int fillBytes, NanoClock clock, long deadlineNs) throws InterruptedException {
-        final int capacity = capacityFor(contentBytes, fillBytes);
-        lock.lock();
-        try {
-            waiters.incrementAndGet();
-            while (!isAvailable(capacity) && !closed) {
-                // With growth all waiters take turns, or a busy partition would always hold the reservation.
-                if (reservedFor == null && (weight(capacity) > 1 || grownBytes > batchBytes)) {
-                    reservedFor = Thread.currentThread();
-                }
-                final long leftNs = Deadlines.left(clock.nanoTime(), deadlineNs);
-                if (leftNs == 0) {
-                    return false;
-                }
-                returned.awaitNanos(leftNs);
-            }
-            return true;
-        } finally {
-            waiters.decrementAndGet();
-            lock.unlock();
+        if (hasWaiters && waiters.peekFirst() != Thread.currentThread()) {
+            return false;
         }
+        if (weight(capacity) > batchesMax - inUse.get()) {
+            limitedByHost = false;
+            return false;
+        }
+        if (isPooled(capacity) && !freeList(capacity).isEmpty()) {
+            return true;
+        }
+        limitedByHost = !host.mayAllocate(usedBytes(), capacity);
+        // Free batches of another size can make way.
+        return !limitedByHost || freeWeight() * batchBytes >= capacity;
     }
 
-    /** Ends the caller's reservation, if it has one. */
-    void stopWaiting() {
-        lock.lock();
-        try {
-            if (reservedFor == Thread.currentThread()) {
-                reservedFor = null;
-                returned.signalAll();
+    /**
+     * Waits until a batch is available for the caller. Returns false on timeout. {@link #stopWaiting} must follow.
+     *
+     * @param onWaiting runs once {@link #hasWaiters} is true
+     */
+    boolean await(int contentBytes, int fillBytes, Runnable onWaiting, NanoClock clock, long deadlineNs)
+            throws InterruptedException {
+        final int capacity = capacityFor(contentBytes, fillBytes);
+        synchronized (this) {
+            if (waiters.peekFirst() != Thread.currentThread()) {
+                waiters.addLast(Thread.currentThread());
+                hasWaiters = true;
             }
-        } finally {
-            lock.unlock();
+        }
+        onWaiting.run();
+        while (!isAvailableOrClosed(capacity)) {
+            final long leftNs = Deadlines.left(clock.nanoTime(), deadlineNs);
+            if (leftNs == 0) {
+                return false;
+            }
+            LockSupport.parkNanos(this, leftNs);
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+        return true;
+    }
+
+    private synchronized boolean isAvailableOrClosed(int capacity) {
+        return closed || isAvailable(capacity);
+    }
+
+    /** Ends the caller's wait, if it has one. */
+    void stopWaiting() {
+        if (hasWaiters) {
+            synchronized (this) {
+                final boolean wasFirst = waiters.peekFirst() == Thread.currentThread();
+                waiters.remove(Thread.currentThread());
+                hasWaiters = !waiters.isEmpty();
+                if (wasFirst && inUse.get() < batchesMax) {
+                    LockSupport.unpark(waiters.peekFirst());
+                }
+            }
         }
     }
 
     /** Returns whether a thread seems to be waiting for memory, in which case batches should not linger. */
     boolean hasWaiters() {
-        return waiters.get() > 0;
+        return hasWaiters;
     }
 
-    void recycle(ProducerBatch batch) {
-        lock.lock();
-        try {
-            inUse.add(-weight(batch.capacity()));
-            if (closed || !isPooled(batch.capacity())) {
-                batch.free();
-            } else {
-                freeList(batch.capacity()).addFirst(batch);
-            }
-            // Wake all waiters: one batch may have room for all their records.
-            returned.signalAll();
-        } finally {
-            lock.unlock();
+    synchronized void recycle(ProducerBatch batch) {
+        inUse.add(-weight(batch.capacity()));
+        LockSupport.unpark(waiters.peekFirst());
+        if (closed || !isPooled(batch.capacity())) {
+            batch.free();
+        } else {
+            freeList(batch.capacity()).addFirst(batch);
         }
     }
 
     /** Frees pooled batches and wakes the waiters. Batches released later are freed too. */
-    void close() {
-        lock.lock();
-        try {
-            closed = true;
-            free.forEach(ProducerBatch::free);
-            free.clear();
-            freeGrown.forEach(ProducerBatch::free);
-            freeGrown.clear();
-            returned.signalAll();
-        } finally {
-            lock.unlock();
-        }
+    synchronized void close() {
+        closed = true;
+        freeAbove(0);
+        waiters.forEach(LockSupport::unpark);
     }
 }

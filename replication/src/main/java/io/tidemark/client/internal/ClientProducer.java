@@ -66,26 +66,27 @@ final class ClientProducer implements Producer {
     private volatile long closeDeadlineNs;
     private volatile @Nullable TidemarkException ended;
 
-    ClientProducer(ProducerConfig config, ClientAgent.Context context) {
+    ClientProducer(ProducerConfig config, ClientAgent.Context context, HostMemory host) {
         this.config = Objects.requireNonNull(config, "config");
         this.partitioner = config.partitioner();
         this.agent = context.agent();
         this.metadata = context.metadata();
         this.clock = context.clock();
         this.epochClock = context.epochClock();
-        // One codec for all batches: they are built, and so compressed, by the client's thread.
-        final BatchBuilder codec = new BatchBuilder(ProducerBatch.HEADER_BYTES).compression(config.compression());
+        final BatchBuilder codec = agent.codec(config.compression());
         this.pool = new BatchPool(
                 config.batchBytes(),
                 config.bufferBytes(),
                 config.batchGrowth(),
                 codec,
-                context.connections().batchLimit());
+                context.connections().batchLimit(),
+                host);
         this.sender = new Sender(config, pool, context, this::onCompleted);
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
-        this.conditional = new ConditionalAppends(config, context, codec);
-        this.deferred = new DeferredSends(agent, config.bufferBytes(), deliveryTimeoutNs);
+        this.conditional = new ConditionalAppends(config, context, codec, host);
+        this.deferred =
+                new DeferredSends(agent, Math.min(config.bufferBytes(), host.waitingBytesMax()), deliveryTimeoutNs);
     }
 
     /** Returns the sender, which only the client thread may use. */
@@ -445,34 +446,15 @@ final class ClientProducer implements Producer {
 
     /** Waits for memory if necessary. Returns with the queue locked until {@link #endAppend}. */
     private BatchBuilder beginAppend(PartitionQueue queue, int contentBytes) {
-        BatchBuilder batch = queue.beginAppend(contentBytes, clock);
-        if (batch != null) {
-            return batch;
-        }
-        final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
-        agent.wakeUp();
-        try {
-            do {
-                awaitMemory(queue, contentBytes, deadlineNs);
-                batch = queue.beginAppend(contentBytes, clock);
-            } while (batch == null);
-        } finally {
-            pool.stopWaiting();
-        }
-        return batch;
+        final BatchBuilder batch = queue.beginAppend(contentBytes, clock);
+        return batch != null ? batch : awaitAppend(queue, contentBytes);
     }
 
-    private void endAppend(PartitionQueue queue, OffsetCallback callback) {
-        if (queue.endAppend(callback)) {
-            sender.onNewBatch(queue);
-        }
-    }
-
-    private void awaitMemory(PartitionQueue queue, int contentBytes, long deadlineNs) {
+    private BatchBuilder awaitAppend(PartitionQueue queue, int contentBytes) {
         try {
-            if (!agent.isOwnThread() && pool.await(contentBytes, queue.fillBytes(), clock, deadlineNs)) {
-                checkOpen();
-                return;
+            final BatchBuilder batch = agent.isOwnThread() ? null : awaitTurn(queue, contentBytes);
+            if (batch != null) {
+                return batch;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -484,8 +466,46 @@ final class ClientProducer implements Producer {
         agent.metrics().onSendFailed(1);
         throw new BackPressureException("timed out waiting for buffer memory: topic=" + queue.topic() + ", partition="
                 + queue.partition() + ", bufferBytes=" + config.bufferBytes() + ", blockTimeout="
-                + config.blockTimeout() + "; send more slowly, or raise bufferBytes"
+                + config.blockTimeout() + "; send more slowly, or raise " + pool.limitName()
                 + agent.cluster().warning());
+    }
+
+    /** The senders of a partition wait in order, and only the first waits at the pool. Returns null on timeout. */
+    private @Nullable BatchBuilder awaitTurn(PartitionQueue queue, int contentBytes) throws InterruptedException {
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), blockTimeoutNs);
+        boolean hasTurn = false;
+        queue.addWaiter();
+        try {
+            hasTurn = queue.turn().tryLock(blockTimeoutNs, TimeUnit.NANOSECONDS);
+            while (hasTurn) {
+                checkOpen();
+                final BatchBuilder batch = queue.beginAppend(contentBytes, clock);
+                if (batch != null) {
+                    return batch;
+                }
+                queue.waitsAtPool(true);
+                if (!pool.await(contentBytes, queue.fillBytes(), agent::wakeUp, clock, deadlineNs)) {
+                    break;
+                }
+                queue.waitsAtPool(false);
+            }
+            return null;
+        } finally {
+            if (hasTurn) {
+                queue.waitsAtPool(false);
+                pool.stopWaiting();
+                queue.turn().unlock();
+            }
+            if (queue.removeWaiter()) {
+                agent.wakeUp();
+            }
+        }
+    }
+
+    private void endAppend(PartitionQueue queue, OffsetCallback callback) {
+        if (queue.endAppend(callback)) {
+            sender.onNewBatch(queue);
+        }
     }
 
     private void checkOpen() {
@@ -506,7 +526,7 @@ final class ClientProducer implements Producer {
             String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
         checkOpen();
         return TopicNames.isLegal(topic)
-                ? conditional.add(ConditionalBatch.of(topic, partition, condition, records, epochClock.time()))
+                ? conditional.add(topic, partition, condition, records)
                 : CompletableFuture.failedFuture(TopicNames.illegal(topic));
     }
 

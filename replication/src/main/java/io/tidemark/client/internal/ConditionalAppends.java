@@ -1,8 +1,10 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.client.AppendCondition;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.OffsetMismatchException;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.BatchBuilder;
@@ -25,7 +27,12 @@ import org.jspecify.annotations.Nullable;
  * rejection leaves no gap in the sequence of ordinary sends. Client thread only, except where noted.
  */
 final class ConditionalAppends {
+    /** An estimate of the heap that an incomplete append takes. */
+    private static final int OBJECT_BYTES = 1536;
+
     private final ProducerConfig config;
+    private final HostMemory host;
+    private final int overheadBytes;
     private final ClientAgent.Context context;
     private final BatchBuilder codec;
     private final ProducerIdentity identity = new ProducerIdentity(true);
@@ -51,36 +58,54 @@ final class ConditionalAppends {
         private int nextSequence;
     }
 
-    ConditionalAppends(ProducerConfig config, ClientAgent.Context context, BatchBuilder codec) {
+    ConditionalAppends(ProducerConfig config, ClientAgent.Context context, BatchBuilder codec, HostMemory host) {
         this.config = config;
         this.context = context;
         this.codec = codec;
         this.memoryBytes = (int) Math.min(Integer.MAX_VALUE, config.bufferBytes());
+        this.host = host;
+        // Charged so that the objects of the appends stay within their part of the heap.
+        this.overheadBytes = (int) Math.min(1 << 30, (long) OBJECT_BYTES * memoryBytes / host.waitingBytesMax());
         this.memory = new Semaphore(memoryBytes, true);
     }
 
     /** Thread-safe. */
-    CompletableFuture<RecordPosition> add(ConditionalBatch batch) {
-        final int bytes = Math.min(memoryBytes, batch.bytes());
+    CompletableFuture<RecordPosition> add(
+            String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
+        final int batchBytes = ConditionalBatch.check(topic, partition, condition, records);
+        // While the JVM is short of direct memory, an append waits until it is the only one.
+        final int bytes = host.mayAllocate(memoryBytes - memory.availablePermits(), batchBytes)
+                ? Math.min(memoryBytes, batchBytes + overheadBytes)
+                : memoryBytes;
         if (!reserve(bytes)) {
-            context.agent().metrics().onSendFailed(batch.builder().recordCount());
-            batch.free();
-            throw new BackPressureException("timed out or interrupted waiting for buffer memory: " + batch
-                    + ", bufferBytes=" + config.bufferBytes() + "; append more slowly, or raise bufferBytes");
+            context.agent().metrics().onSendFailed(records.size());
+            throw new BackPressureException("timed out or interrupted waiting for buffer memory: topic=" + topic
+                    + ", partition=" + partition + ", " + condition + ", bufferBytes=" + config.bufferBytes()
+                    + "; append more slowly, or raise bufferBytes");
         }
-        final long nowNs = context.clock().nanoTime();
-        final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
-        final ConditionalAppendCall call =
-                new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
-        final Append append =
-                new Append(batch, call, bytes, nowNs, new SendFuture(context.agent()), new CountDownLatch(1));
-        incomplete.add(append);
+        final Append append;
+        try {
+            final long nowMs = context.epochClock().time();
+            append = create(ConditionalBatch.of(topic, partition, condition, records, batchBytes, nowMs), bytes);
+            incomplete.add(append);
+        } catch (RuntimeException | Error e) {
+            memory.release(bytes);
+            throw e;
+        }
         try {
             context.agent().execute(() -> enqueue(append));
         } catch (TidemarkException closed) {
             complete(append, null, closed);
         }
         return append.result;
+    }
+
+    private Append create(ConditionalBatch batch, int bytes) {
+        final long nowNs = context.clock().nanoTime();
+        final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
+        final ConditionalAppendCall call =
+                new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
+        return new Append(batch, call, bytes, nowNs, new SendFuture(context.agent()), new CountDownLatch(1));
     }
 
     private boolean reserve(int bytes) {

@@ -11,9 +11,9 @@ import org.agrona.BufferUtil;
 
 /** The validated and copied arguments of a conditional append. */
 record ConditionalBatch(
-        String topic, int partition, AppendCondition condition, BatchBuilder builder, int bytes, Runnable deallocator) {
-    static ConditionalBatch of(
-            String topic, int partition, AppendCondition condition, List<ProducerRecord> records, long nowMs) {
+        String topic, int partition, AppendCondition condition, BatchBuilder builder, Runnable deallocator) {
+    /** Checks the arguments, and returns the memory that {@link #of} needs for them. */
+    static int check(String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
         Objects.requireNonNull(condition, "condition");
         final String where = "topic=" + Objects.requireNonNull(topic, "topic") + ", partition=" + partition;
         if (partition < 0 || records.isEmpty() || records.size() > BatchBuilder.RECORDS_MAX) {
@@ -32,7 +32,17 @@ record ConditionalBatch(
             throw new IllegalArgumentException("records too large for one batch: " + where + ", sizeBytes=" + bytes
                     + ", maxBytes=" + Compression.DECOMPRESSED_BYTES_MAX + "; append less at a time");
         }
-        final ByteBuffer memory = ByteBuffer.allocateDirect((int) bytes);
+        return (int) bytes;
+    }
+
+    static ConditionalBatch of(
+            String topic,
+            int partition,
+            AppendCondition condition,
+            List<ProducerRecord> records,
+            int bytes,
+            long nowMs) {
+        final ByteBuffer memory = ByteBuffer.allocateDirect(bytes);
         final BatchBuilder builder = new BatchBuilder(memory);
         for (ProducerRecord record : records) {
             builder.append(
@@ -42,7 +52,7 @@ record ConditionalBatch(
                     record.headers());
         }
         // The buffer is not a component, because hashCode would read it after it is freed.
-        return new ConditionalBatch(topic, partition, condition, builder, (int) bytes, () -> BufferUtil.free(memory));
+        return new ConditionalBatch(topic, partition, condition, builder, () -> BufferUtil.free(memory));
     }
 
     /** Idempotent. The batch must not be built or sent afterwards. */

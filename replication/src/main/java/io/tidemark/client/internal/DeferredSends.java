@@ -71,8 +71,8 @@ final class DeferredSends {
     void add(String topic, int partition, int contentBytes, OffsetCallback callback, Runnable append) {
         if (bytes >= bytesMax) {
             agent.metrics().onSendFailed(1);
-            throw new BackPressureException("too many records are waiting for metadata: topic=" + topic
-                    + ", bufferBytes=" + bytesMax + "; the record was not sent");
+            throw new BackPressureException("too many records are waiting for metadata: topic=" + topic + ", maxBytes="
+                    + bytesMax + "; the record was not sent");
         }
         final CompletableFuture<?> lookup = agent.lookUp(topic, partition, timeoutNs);
         final long id = nextId++;

@@ -501,7 +501,8 @@ final class Fetcher {
             context.metadata().refresh();
             lastFailure = code + ": " + text;
             context.agent().metrics().onFetchRetried();
-            partition.fetchLater(Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
+            partition.fetchLater(
+                    Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
         } else if (AccessFailures.includes(code)) {
             onDenied(partition, AccessFailures.of(code, text));
         } else {
@@ -513,7 +514,8 @@ final class Fetcher {
         return new TidemarkException(
                 code,
                 "cannot read: topic=" + partition.topic() + ", partition=" + partition.partition() + ", position="
-                        + partition.fetchOffset() + ", code=" + code + ", text=" + (text.isEmpty() ? code.text() : text),
+                        + partition.fetchOffset() + ", code=" + code + ", text="
+                        + (text.isEmpty() ? code.text() : text),
                 null);
     }
 

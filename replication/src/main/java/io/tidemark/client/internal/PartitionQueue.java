@@ -5,6 +5,8 @@ import io.tidemark.log.BatchBuilder;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,8 @@ final class PartitionQueue {
     private final long deliveryTimeoutNs;
 
     private final AppendLock lock = new AppendLock();
+    private final ReentrantLock turn = new ReentrantLock(true);
+    private final AtomicInteger waiters = new AtomicInteger();
     private final ArrayDeque<ProducerBatch> ready = new ArrayDeque<>();
     private @Nullable ProducerBatch open;
     private long appendedCount;
@@ -39,6 +43,7 @@ final class PartitionQueue {
     private volatile int segmentBytes = Integer.MAX_VALUE;
     private volatile int fillBytes;
     private volatile boolean windowFull;
+    private volatile boolean waitsAtPool;
     private @Nullable PartitionQueue nextListed;
 
     /** Set while the queue is in, or on its way to, the sender's list. */
@@ -83,7 +88,7 @@ final class PartitionQueue {
     @Nullable
     BatchBuilder beginAppend(int contentBytes, NanoClock clock) {
         BatchBuilder builder = null;
-        lock.lock();
+        lock.lockAmongMany();
         try {
             if (closed) {
                 return null;
@@ -141,6 +146,30 @@ final class PartitionQueue {
         }
     }
 
+    /** The lock that orders the threads that wait for memory. Thread-safe. */
+    ReentrantLock turn() {
+        return turn;
+    }
+
+    /** While threads wait, the open batch is not sent: they fill it, instead of waiting for one each. Thread-safe. */
+    void addWaiter() {
+        waiters.incrementAndGet();
+    }
+
+    /** Returns whether this was the last waiter, so that the sender must be woken. Thread-safe. */
+    boolean removeWaiter() {
+        return waiters.decrementAndGet() == 0;
+    }
+
+    /** Set while the first waiter needs a new batch, which the open one must not keep from it. Thread-safe. */
+    void waitsAtPool(boolean value) {
+        waitsAtPool = value;
+    }
+
+    private boolean isBeingFilled() {
+        return waiters.get() > 0 && !waitsAtPool && !closed;
+    }
+
     /** Returns the size of the batch last requested from the pool. Thread-safe. */
     int fillBytes() {
         return fillBytes;
@@ -164,7 +193,8 @@ final class PartitionQueue {
         lock.lock();
         try {
             final boolean due = !ready.isEmpty()
-                    || (open != null && (createdUntilNs - open.createdNs() >= 0 || open.isOversized()));
+                    || (open != null
+                            && (open.isOversized() || (createdUntilNs - open.createdNs() >= 0 && !isBeingFilled())));
             return due ? takeFirst() : null;
         } finally {
             lock.unlock();
@@ -255,13 +285,14 @@ final class PartitionQueue {
     }
 
     /**
-     * Returns the creation time of the open batch, or {@code otherwise} if there is none or a full batch precedes it.
+     * Returns the creation time of the open batch, or {@code otherwise} if there is none, a full batch precedes it,
+     * or waiting threads are filling it.
      */
     long openSinceNs(long otherwise) {
         lock.lock();
         try {
             final ProducerBatch batch = open;
-            return batch != null && ready.isEmpty() ? batch.createdNs() : otherwise;
+            return batch != null && ready.isEmpty() && !isBeingFilled() ? batch.createdNs() : otherwise;
         } finally {
             lock.unlock();
         }

@@ -43,6 +43,11 @@ final class ProducerBatch {
     /** The index of the latest callback. Storing the callback itself would cost a write barrier. */
     private int lastStored;
 
+    /** Tiny records would otherwise keep far more heap in futures than they take in the buffer. */
+    private final int distinctCallbacksMax;
+
+    private int distinctCallbacks;
+    private int recordsMax;
     private int callbackCount;
     private int fillBytes;
     private int failedAttempts;
@@ -53,6 +58,7 @@ final class ProducerBatch {
     private boolean sent;
     private boolean maybeStored;
     private boolean built;
+    private boolean stamped;
     private boolean isReported;
     private int baseSequence;
     private long retryAtNs;
@@ -62,7 +68,8 @@ final class ProducerBatch {
     private @Nullable TidemarkException failure;
 
     /** Creates an empty batch that shares the compressor of {@code codec}, which only the client thread uses. */
-    ProducerBatch(int capacityBytes, BatchBuilder codec) {
+    ProducerBatch(int capacityBytes, BatchBuilder codec, int distinctCallbacksMax) {
+        this.distinctCallbacksMax = distinctCallbacksMax;
         memory = ByteBuffer.allocateDirect(capacityBytes);
         builder = new BatchBuilder(memory).compressionOf(codec);
     }
@@ -94,6 +101,8 @@ final class ProducerBatch {
     void begin(long nowNs, long deadline) {
         builder.reset();
         lastStored = 0;
+        distinctCallbacks = 0;
+        recordsMax = BatchBuilder.RECORDS_MAX;
         callbackCount = 0;
         failedAttempts = 0;
         createdNs = nowNs;
@@ -102,6 +111,7 @@ final class ProducerBatch {
         sent = false;
         maybeStored = false;
         built = false;
+        stamped = false;
         isReported = false;
         baseSequence = -1;
         retryAtNs = nowNs;
@@ -113,8 +123,7 @@ final class ProducerBatch {
 
     /** Whether one more record fits whose key, value and headers have this size together. */
     boolean hasRoomFor(int contentBytes) {
-        return callbackCount < BatchBuilder.RECORDS_MAX
-                && BatchBuilder.sizeBound(0, contentBytes) <= fillBytes - builder.length();
+        return callbackCount < recordsMax && BatchBuilder.sizeBound(0, contentBytes) <= fillBytes - builder.length();
     }
 
     /** The builder to append one record to. Allocates here, so that {@link #endAppend} cannot fail. */
@@ -133,6 +142,9 @@ final class ProducerBatch {
         if (callback != callbacks[lastStored]) {
             callbacks[callbackCount] = callback;
             lastStored = callbackCount;
+            if (++distinctCallbacks == distinctCallbacksMax) {
+                recordsMax = 0;
+            }
         }
         callbackCount++;
         return true;
@@ -191,6 +203,20 @@ final class ProducerBatch {
             builder.restamp(producerId, producerEpoch, sequence);
         } else {
             builder.build(producerId, producerEpoch, sequence);
+            built = true;
+        }
+        stamped = true;
+    }
+
+    /** Whether {@link #stamp} was called. A failed allocation can leave a batch in the window without that. */
+    boolean isStamped() {
+        return stamped;
+    }
+
+    /** Compresses the records, unless that was done before. */
+    void build() {
+        if (!built) {
+            builder.build(-1, (short) -1, -1);
             built = true;
         }
     }
@@ -273,14 +299,22 @@ final class ProducerBatch {
             try {
                 Objects.requireNonNull(callback).onOffset(topic, partition, offset, failure);
             } catch (Throwable thrown) {
-                LOG.warn(
-                        "a send callback threw; the client continues: topic={}, partition={}, offset={}",
-                        topic,
-                        partition,
-                        offset,
-                        thrown);
+                logFailure(topic, partition, offset, thrown);
             }
             agent.clearInterrupt();
+        }
+    }
+
+    private static void logFailure(String topic, int partition, long offset, Throwable thrown) {
+        try {
+            LOG.warn(
+                    "a send callback threw; the client continues: topic={}, partition={}, offset={}",
+                    topic,
+                    partition,
+                    offset,
+                    thrown);
+        } catch (OutOfMemoryError e) {
+            // The remaining callbacks matter more than the message.
         }
     }
 }

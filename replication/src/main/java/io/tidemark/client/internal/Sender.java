@@ -8,6 +8,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.log.Compression;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;
@@ -56,11 +57,14 @@ final class Sender {
 
     private final AtomicInteger flushers = new AtomicInteger();
     private final List<PartitionQueue> active = new ArrayList<>();
-    private final List<ProducerBatch> settled = new ArrayList<>();
     private final LateFailures lateFailures = new LateFailures();
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Runnable onCompleted;
+
+    /** Queues that were taken off the stack. A field, so that a failed allocation loses none. */
+    private @Nullable PartitionQueue arriving;
+
     private long nowNs;
     private long timersAtNs;
     private long nextDueNs;
@@ -101,7 +105,7 @@ final class Sender {
 
     /** Whether every record is completed. */
     boolean isIdle() {
-        return active.isEmpty() && newlyListed.get() == null;
+        return active.isEmpty() && arriving == null && newlyListed.get() == null;
     }
 
     /** Counts the flushing threads; linger is disabled while there are any. Thread-safe. */
@@ -112,13 +116,16 @@ final class Sender {
     /** Sends and completes the batches that are due, and returns their number. */
     int tick(long now) {
         nowNs = now;
-        PartitionQueue listed = newlyListed.get() == null ? null : newlyListed.getAndSet(null);
-        final int end = active.size();
-        while (listed != null) {
-            active.add(end, listed);
-            listed.metadataMark(metadata.mark());
-            listed = listed.nextListed();
+        if (arriving == null && newlyListed.get() != null) {
+            arriving = newlyListed.getAndSet(null);
         }
+        final int end = active.size();
+        while (arriving != null) {
+            active.add(end, arriving);
+            arriving.metadataMark(metadata.mark());
+            arriving = arriving.nextListed();
+        }
+        pool.trim(now);
         lateFailures.tick(now);
         if (active.isEmpty()) {
             return 0;
@@ -177,7 +184,11 @@ final class Sender {
                 if (!Deadlines.passed(nowNs, batch.retryAtNs()) || !maySend(queue, connection)) {
                     return sent;
                 }
-                send(queue, batch, connection);
+                if (batch.isStamped()) {
+                    send(queue, batch, connection);
+                } else {
+                    sendFirstTime(queue, batch, connection);
+                }
                 sent++;
             }
         }
@@ -188,13 +199,17 @@ final class Sender {
                 return sent;
             }
             window.addLast(batch);
-            if (checkSize(queue, batch, connection)) {
-                stamp(queue, batch);
-                send(queue, batch, connection);
-            }
+            sendFirstTime(queue, batch, connection);
             sent++;
         }
         return sent;
+    }
+
+    private void sendFirstTime(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
+        if (build(queue, batch) && checkSize(queue, batch, connection)) {
+            stamp(queue, batch);
+            send(queue, batch, connection);
+        }
     }
 
     private boolean maySend(PartitionQueue queue, BrokerConnection connection) {
@@ -202,12 +217,25 @@ final class Sender {
                 && (identity.isIdempotent() || queue.route().isConfirmed() || !queue.hasBatchInFlight());
     }
 
+    /** Compresses a batch before it takes sequences. A failure fails its records only. */
+    private boolean build(PartitionQueue queue, ProducerBatch batch) {
+        try {
+            if (config.compression() != Compression.NONE) {
+                batch.build();
+            }
+            return true;
+        } catch (RuntimeException | OutOfMemoryError | LinkageError e) {
+            batch.fail(new TidemarkException(
+                    ErrorCode.INTERNAL,
+                    "not stored, the batch cannot be compressed: topic=" + queue.topic() + ", partition="
+                            + queue.partition() + ", sizeBytes=" + batch.length() + ", cause=" + e,
+                    e));
+            return false;
+        }
+    }
+
     /** Fails a batch that the leader would reject, before it takes sequences or is reported as sent. */
     private static boolean checkSize(PartitionQueue queue, ProducerBatch batch, BrokerConnection connection) {
-        if (batch.length() > connection.batchBytesMax()) {
-            // Building compresses it.
-            batch.stamp(-1, (short) -1, -1);
-        }
         if (batch.length() <= connection.batchBytesMax()) {
             return true;
         }
@@ -247,7 +275,7 @@ final class Sender {
     private void restamp() {
         for (PartitionQueue queue : active) {
             for (ProducerBatch batch : queue.window()) {
-                if (batch.state() == ProducerBatch.State.TO_SEND) {
+                if (batch.state() == ProducerBatch.State.TO_SEND && batch.isStamped()) {
                     stamp(queue, batch);
                 }
             }
@@ -273,14 +301,14 @@ final class Sender {
         if (batch.wasSent()) {
             agent.metrics().onSendRetried();
         }
-        final long attempt = batch.markSent();
+        final Attempt attempt = new Attempt(queue, batch);
         connection.request(
                 correlationId,
                 writer,
                 batch.buffer(),
                 batch.length(),
                 Deadlines.after(nowNs, requestTimeoutNs),
-                new Attempt(queue, batch, attempt));
+                attempt);
     }
 
     private int expire(PartitionQueue queue) {
@@ -384,26 +412,23 @@ final class Sender {
 
     private int complete(PartitionQueue queue) {
         final ArrayDeque<ProducerBatch> window = queue.window();
-        int records = 0;
+        int count = 0;
         ProducerBatch first = window.peekFirst();
         while (first != null && first.state() == ProducerBatch.State.DONE) {
-            settled.add(window.removeFirst());
-            records += first.recordCount();
+            window.removeFirst();
+            final int records = first.recordCount();
+            try {
+                first.countIn(agent.metrics(), nowNs);
+                lateFailures.check(first, nowNs);
+            } finally {
+                first.complete(queue.topic(), queue.partition(), agent);
+                queue.completed(records);
+                pool.recycle(first);
+                onCompleted.run();
+            }
+            count++;
             first = window.peekFirst();
         }
-        if (settled.isEmpty()) {
-            return 0;
-        }
-        final int count = settled.size();
-        for (int i = 0; i < count; i++) {
-            settled.get(i).countIn(agent.metrics(), nowNs);
-            lateFailures.check(settled.get(i), nowNs);
-            settled.get(i).complete(queue.topic(), queue.partition(), agent);
-            pool.recycle(settled.get(i));
-        }
-        settled.clear();
-        queue.completed(records);
-        onCompleted.run();
         return count;
     }
 
@@ -533,10 +558,10 @@ final class Sender {
         private final ProducerBatch batch;
         private final long attempt;
 
-        Attempt(PartitionQueue queue, ProducerBatch batch, long attempt) {
+        Attempt(PartitionQueue queue, ProducerBatch batch) {
             this.queue = queue;
             this.batch = batch;
-            this.attempt = attempt;
+            this.attempt = batch.markSent();
         }
 
         @Override

@@ -154,7 +154,7 @@ public final class SteppedClient {
 
     public Producer producer(ProducerConfig producerConfig) {
         ClientProducer producer =
-                new ClientProducer(producerConfig, agent.started().join());
+                new ClientProducer(producerConfig, agent.started().join(), HostMemory.UNLIMITED);
         agent.add(producer);
         return producer;
     }

@@ -123,7 +123,7 @@ public final class TidemarkClient implements Client {
 
     @Override
     public Producer producer(ProducerConfig config) {
-        final ClientProducer producer = new ClientProducer(config, context);
+        final ClientProducer producer = new ClientProducer(config, context, HostMemory.ofThisJvm());
         agent.add(producer);
         return producer;
     }

@@ -58,7 +58,8 @@ class BatchGrowthTest {
     }
 
     private BatchPool pool(long batches, boolean mayGrow) {
-        return new BatchPool(BATCH_BYTES, batches * BATCH_BYTES, mayGrow, new BatchBuilder(61), limit);
+        return new BatchPool(
+                BATCH_BYTES, batches * BATCH_BYTES, mayGrow, new BatchBuilder(61), limit, HostMemory.UNLIMITED);
     }
 
     /** Appends until the pool is exhausted, then completes all batches and returns their record counts. */

@@ -123,8 +123,11 @@ class ClientPartsTest {
     @Test
     void shouldSpreadRecordsEvenly() {
         final UUID id = new UUID(1, 1);
-        final TopicQueues queues =
-                new TopicQueues("t", new BatchPool(1024, 10_240, false, new BatchBuilder(61), new BatchLimit()), 1, 0);
+        final TopicQueues queues = new TopicQueues(
+                "t",
+                new BatchPool(1024, 10_240, false, new BatchBuilder(61), new BatchLimit(), HostMemory.UNLIMITED),
+                1,
+                0);
         final MetadataSnapshot all = MetadataSnapshot.EMPTY.with(
                 cluster(1), List.of(topic(id, partition(0, 1, 1, 1), partition(1, 1, 1, 1), partition(2, 1, 1, 1))));
         assertEquals(List.of(100, 100, 100), count(queues, all, 300, 3));
@@ -150,8 +153,11 @@ class ClientPartsTest {
     @Test
     void shouldRejectRecordsForATopicWithoutPartitions() {
         final UUID id = new UUID(1, 1);
-        final TopicQueues queues =
-                new TopicQueues("t", new BatchPool(1024, 10_240, false, new BatchBuilder(61), new BatchLimit()), 1, 0);
+        final TopicQueues queues = new TopicQueues(
+                "t",
+                new BatchPool(1024, 10_240, false, new BatchBuilder(61), new BatchLimit(), HostMemory.UNLIMITED),
+                1,
+                0);
         final MetadataSnapshot without = MetadataSnapshot.EMPTY.with(cluster(1), List.of(topic(id)));
         final String none = "topic without partitions: topic=t, partitionCount=0; the record was not sent";
         assertRejected(none, () -> queues.next(without));
@@ -175,8 +181,11 @@ class ClientPartsTest {
     // CL-05: sequences wrap to 0 after Integer.MAX_VALUE and restart at 0 in a new term.
     @Test
     void shouldWrapSequences() {
-        final PartitionQueue queue =
-                new PartitionQueue("t", 0, new BatchPool(1024, 1024, false, new BatchBuilder(61), new BatchLimit()), 1);
+        final PartitionQueue queue = new PartitionQueue(
+                "t",
+                0,
+                new BatchPool(1024, 1024, false, new BatchBuilder(61), new BatchLimit(), HostMemory.UNLIMITED),
+                1);
         assertEquals(0, queue.takeSequences(1, Integer.MAX_VALUE - 1));
         assertEquals(Integer.MAX_VALUE - 1, queue.takeSequences(1, 1));
         assertEquals(Integer.MAX_VALUE, queue.takeSequences(1, 1));

@@ -292,6 +292,7 @@ final class FakeCluster implements AutoCloseable {
                             .name("acks.sent");
                     connection.send(writer.buffer(), 0, writer.length());
                 }
+                case GroupRequestDecoder.TEMPLATE_ID -> ignoredTemplates.add(frame.templateId());
                 default -> throw new AssertionError("templateId=" + frame.templateId());
             }
         }
