@@ -30,7 +30,7 @@ final class GroupExchange {
         this.correlationId = message.correlationId();
         this.requestBytes = message.encodedLength();
         this.writer = writer;
-        source.onParked();
+        source.onParked(parkedBytes());
     }
 
     /** A sync can wait for long, and the coordinator accounts only for the assignments that it has taken. */
@@ -38,6 +38,16 @@ final class GroupExchange {
         if (request instanceof GroupRequest.Sync sync) {
             request = new GroupRequest.Sync(sync.group(), sync.member(), List.of());
         }
+    }
+
+    /** A decoded request is larger than its message. */
+    private long parkedBytes() {
+        return 2L * requestBytes;
+    }
+
+    /** Returns whether the reply may be large, and the client is not reading its replies. */
+    boolean lacksRoom() {
+        return isRead() && !source.hasRoom();
     }
 
     boolean isRead() {
@@ -54,7 +64,7 @@ final class GroupExchange {
     void reply(GroupReply reply) {
         if (!replied) {
             replied = true;
-            source.onUnparked();
+            source.onUnparked(parkedBytes());
             MessageWriter out;
             try {
                 Caller caller = source.caller();

@@ -88,6 +88,8 @@ final class GroupPartition {
                 send(exchange, loading);
             } else if (heldBytes >= heldBytesMax && !(exchange.request instanceof GroupRequest.Heartbeat)) {
                 send(exchange, error(ErrorCode.COORDINATOR_NOT_AVAILABLE, "too many requests wait for replication"));
+            } else if (exchange.lacksRoom()) {
+                send(exchange, error(ErrorCode.BACK_PRESSURE, "the client has not read its earlier replies"));
             } else if (!isLeased(exchange.request)) {
                 send(exchange, leaseLost());
             } else {

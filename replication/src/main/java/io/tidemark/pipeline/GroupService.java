@@ -54,6 +54,7 @@ final class GroupService {
         String denial = caller == null || request == null
                 ? null
                 : GroupAuthorization.check(caller, request, context.image().get());
+        String noRoom = request instanceof GroupRequest.Heartbeat ? null : source.rejectWait();
         GroupReply reply;
         if (request == null || request.groupsPartition() < 0 || request.groupsPartition() >= GroupsTopic.PARTITIONS) {
             reply = GroupReply.of(
@@ -62,8 +63,8 @@ final class GroupService {
                             + message.groupsPartition());
         } else if (denial != null) {
             reply = GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
-        } else if (source.isOverfull()) {
-            reply = GroupReply.of(ErrorCode.BACK_PRESSURE, ErrorCode.BACK_PRESSURE.text());
+        } else if (noRoom != null || source.isOverfull()) {
+            reply = GroupReply.of(ErrorCode.BACK_PRESSURE, noRoom == null ? ErrorCode.BACK_PRESSURE.text() : noRoom);
         } else {
             for (GroupPartition partition : led) {
                 if (partition.number() == request.groupsPartition()

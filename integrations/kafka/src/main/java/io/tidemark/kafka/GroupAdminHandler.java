@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Serves ListGroups, DescribeGroups and DeleteGroups. */
 final class GroupAdminHandler {
     private static final String GROUP_TYPE = "classic";
+    private static final int LISTED_BYTES_FACTOR = 3;
 
     private final GroupRouter router;
 
@@ -34,7 +35,11 @@ final class GroupAdminHandler {
     void list(ListGroupsRequestData request, KafkaCall call) {
         ItemSteps.<Integer, GroupReply>run(
                 filter(request.typesFilter()).test(GROUP_TYPE) ? router.ledPartitions() : List.of(),
-                (partition, done) -> router.send(call, new GroupRequest.ListGroups(partition), done),
+                (partition, done) -> router.send(call, new GroupRequest.ListGroups(partition), reply -> {
+                    // The decoded reply has five strings for each group.
+                    call.retain(LISTED_BYTES_FACTOR * reply.estimatedBytes());
+                    done.accept(reply);
+                }),
                 replies -> call.reply(listed(replies, filter(request.statesFilter()))));
     }
 
@@ -64,10 +69,10 @@ final class GroupAdminHandler {
     void describe(DescribeGroupsRequestData request, KafkaCall call) {
         ItemSteps.<String, DescribedGroup>run(
                 new LinkedHashSet<>(request.groups()),
-                (group, done) -> router.send(
-                        call,
-                        new GroupRequest.Describe(group),
-                        reply -> done.accept(described(reply).setGroupId(group))),
+                (group, done) -> router.send(call, new GroupRequest.Describe(group), reply -> {
+                    call.retain(reply.withOffsets(List.of()).estimatedBytes());
+                    done.accept(described(reply).setGroupId(group));
+                }),
                 groups -> call.reply(new DescribeGroupsResponseData().setGroups(groups)));
     }
 
