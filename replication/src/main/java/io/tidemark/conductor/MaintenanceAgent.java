@@ -11,6 +11,7 @@ import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.partition.ProducerMemory;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.StoreRollback;
 import io.tidemark.pipeline.LogHandle;
@@ -51,6 +52,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private final int brokerId;
     private final LogStore store;
     private final LogConfig logConfig;
+    private final ProducerMemory producerMemory;
     private final NanoClock nanoClock;
     private final ConductorQueue commands;
     private final ReplicaMetadataWriter replicaMetadata;
@@ -67,12 +69,19 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private volatile MetadataCheckpoint metadataCheckpoint;
 
     /** The caller closes the store after this agent has stopped. */
-    public MaintenanceAgent(String name, int brokerId, LogStore store, LogConfig logConfig, NanoClock nanoClock) {
+    public MaintenanceAgent(
+            String name,
+            int brokerId,
+            LogStore store,
+            LogConfig logConfig,
+            ProducerMemory producerMemory,
+            NanoClock nanoClock) {
         this.name = name;
         this.brokerId = brokerId;
         this.store = store;
         this.replicaMetadata = new ReplicaMetadataWriter(store);
         this.logConfig = logConfig;
+        this.producerMemory = producerMemory;
         this.nanoClock = nanoClock;
         this.commands = new ConductorQueue(name, ConductorQueue.CAPACITY);
         this.clusterId = store.life().identity().clusterId();
@@ -172,7 +181,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             PartitionGauge gauge = new PartitionGauge();
             // Nothing at or above the high watermark is deleted, and nothing at all before there is one.
             Log log = store.openReplica(topicPartition, topicId, logConfig, gauge::highWatermark);
-            ProducerTable producers = new ProducerTable();
+            ProducerTable producers = new ProducerTable(producerMemory);
             try {
                 log.producers().replay(producers::onBatch);
             } catch (StorageException corrupt) {

@@ -1,7 +1,9 @@
 package io.tidemark.partition;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Detects duplicate batches from idempotent producers, using each one's epoch and last {@value #BATCHES_KEPT} batches.
@@ -9,9 +11,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The table is derived from the log. Leaders and followers update it on every append, and rebuild it from a snapshot
  * and the log after an open or truncation. A retry therefore gets the same result from a new leader.
  *
- * <p>Sequence numbers count records and wrap from 2147483647 to 0. Above {@value #PRODUCERS_MAX} producers, the least
- * recently active is evicted. Producers expire after {@value #IDLE_HOURS_MAX} idle hours. A rebuild resets idle times,
- * because recovering them would depend on the wall clock.
+ * <p>Sequence numbers count records and wrap from 2147483647 to 0. Producers expire after {@value #IDLE_HOURS_MAX} idle
+ * hours. A rebuild resets idle times, because recovering them would depend on the wall clock.
+ *
+ * <p>Producers are evicted above {@value #PRODUCERS_MAX}, and when the lane's {@link ProducerPool} is full. A retry
+ * of an evicted producer's first batch looks like a new producer, which {@link #rejectIfEvicted} tells apart.
  *
  * <p>Owned by the append stage; not thread-safe. Does not allocate for a known producer.
  *
@@ -30,15 +34,39 @@ public final class ProducerTable {
     private static final int SEQUENCE_MASK = Integer.MAX_VALUE;
     private static final int HALF_RANGE = 1 << 30;
 
-    private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
-    private final Entry ring = new Entry();
+    /** A snapshot stores the newest evicted timestamp as a batch of this producer, in an epoch that none can have. */
+    private static final long EVICTED_ID = Long.MAX_VALUE;
+
+    private static final short EVICTED_EPOCH = Short.MIN_VALUE;
+    private static final long NONE_EVICTED = Long.MIN_VALUE;
+    /** A full table evicts this many at once, because choosing them takes a sort. */
+    private static final int EVICTED_AT_ONCE = PRODUCERS_MAX / 16;
+
+    private static final int SHRINK_PART = 4;
+    private static final int SLOTS_KEPT = 16;
+
+    private final Long2ObjectHashMap<ProducerEntry> entries = new Long2ObjectHashMap<>();
+    private final ProducerMemory memory;
+    private ProducerPool pool;
+    /** The newest timestamp of any evicted batch. */
+    private long evictedTimestamp = NONE_EVICTED;
+    /** The same for the producers that were evicted without this pool's knowledge. */
+    private long inheritedTimestamp = NONE_EVICTED;
+
+    private int evictedHour;
     private int hour;
     private long duplicateBaseOffset = -1;
     private long duplicateNextOffset = -1;
     private long duplicateTimestamp = -1;
 
+    /** Creates a table for a broker with one lane and no memory limit. */
     public ProducerTable() {
-        clear();
+        this(new ProducerMemory(Long.MAX_VALUE, 1));
+    }
+
+    public ProducerTable(ProducerMemory memory) {
+        this.memory = memory;
+        this.pool = memory.newPool();
     }
 
     /** Receives the batches of {@link #forEach}. */
@@ -74,8 +102,8 @@ public final class ProducerTable {
         if (baseSequence < 0 || recordCount < 1) {
             return Check.OUT_OF_ORDER;
         }
-        Entry entry = entries.get(producerId);
-        if (entry == null) {
+        ProducerEntry entry = entries.get(producerId);
+        if (entry == null || entry.count() == 0) {
             return baseSequence == 0 ? Check.APPEND : Check.UNKNOWN_PRODUCER;
         }
         if (epoch < entry.epoch) {
@@ -87,18 +115,16 @@ public final class ProducerTable {
         return checkSequence(entry, baseSequence, recordCount);
     }
 
-    private Check checkSequence(Entry entry, int baseSequence, int recordCount) {
-        for (int age = 0; age < entry.count; age++) {
-            int slot = entry.slot(age);
-            if (entry.baseSequences[slot] == baseSequence && entry.recordCounts[slot] == recordCount) {
-                duplicateBaseOffset = entry.baseOffsets[slot];
-                duplicateNextOffset = entry.nextOffsets[slot];
-                duplicateTimestamp = entry.timestamps[slot];
+    private Check checkSequence(ProducerEntry entry, int baseSequence, int recordCount) {
+        for (int age = 0; age < entry.count(); age++) {
+            if (entry.baseSequence(age) == baseSequence && entry.recordCount(age) == recordCount) {
+                duplicateBaseOffset = entry.baseOffset(age);
+                duplicateNextOffset = entry.nextOffset(age);
+                duplicateTimestamp = entry.timestamp(age);
                 return Check.DUPLICATE;
             }
         }
-        int newest = entry.slot(0);
-        int expected = plus(entry.baseSequences[newest], entry.recordCounts[newest]);
+        int expected = plus(entry.baseSequence(0), entry.recordCount(0));
         int ahead = (baseSequence - expected) & SEQUENCE_MASK;
         if (ahead == 0) {
             return Check.APPEND;
@@ -108,10 +134,38 @@ public final class ProducerTable {
         }
         // The sequence is behind. It is an old duplicate only if it ends before the oldest retained batch; a partial
         // overlap with a retained batch cannot be a retry.
-        int oldestSequence = entry.baseSequences[entry.slot(entry.count - 1)];
+        int oldestSequence = entry.baseSequence(entry.count() - 1);
         int gap = (oldestSequence - plus(baseSequence, recordCount)) & SEQUENCE_MASK;
-        boolean before = gap < HALF_RANGE && (entry.hasEvicted || oldestSequence != 0);
+        boolean before = gap < HALF_RANGE && (entry.hasDropped || oldestSequence != 0);
         return before ? Check.DUPLICATE_UNKNOWN : Check.OUT_OF_ORDER;
+    }
+
+    public boolean hasEvicted() {
+        return evictedTimestamp != NONE_EVICTED;
+    }
+
+    /**
+     * Returns whether a batch that seems to be new must be rejected, because it may be a retry by an evicted producer.
+     * A batch that is newer than all evicted ones is no such retry. The rejection is remembered, so that the producer
+     * can continue with a later epoch or sequence.
+     *
+     * @param timestamp at most the maximum timestamp that an earlier attempt was stored with
+     */
+    public boolean rejectIfEvicted(long producerId, short epoch, int baseSequence, long timestamp) {
+        if (producerId < 0 || !hasEvicted()) {
+            return false;
+        }
+        ProducerEntry entry = entries.get(producerId);
+        if (entry != null) {
+            return entry.count() == 0
+                    && (epoch < entry.epoch || (epoch == entry.epoch && reaches(entry.rejectedSequence, baseSequence)));
+        }
+        boolean isSuspect = (inheritedTimestamp != NONE_EVICTED && timestamp <= inheritedTimestamp)
+                || (timestamp <= evictedTimestamp && pool.mayHaveEvicted(producerId));
+        if (isSuspect) {
+            add(producerId, epoch, false).rejectedSequence = baseSequence;
+        }
+        return isSuspect;
     }
 
     /**
@@ -123,22 +177,29 @@ public final class ProducerTable {
         if (producerId < 0 || baseSequence < 0) {
             return;
         }
-        Entry entry = entries.get(producerId);
+        if (producerId == EVICTED_ID && epoch == EVICTED_EPOCH) {
+            noteEviction(timestamp);
+            inheritedTimestamp = evictedTimestamp;
+            return;
+        }
+        ProducerEntry entry = entries.get(producerId);
         if (entry == null) {
-            entry = newEntry(producerId, epoch);
-        } else if (epoch != entry.epoch) {
-            entry.restart(epoch);
+            // A producer that returns after an eviction has a later epoch.
+            entry = add(producerId, epoch, epoch > 0 || baseSequence > 0);
+        } else {
+            if (epoch != entry.epoch) {
+                entry.restart(epoch);
+            }
+            entry.hour = hour;
+            pool.touch(entry);
         }
         entry.add(baseSequence, baseOffset, nextOffset, timestamp);
-        entry.hour = hour;
-        entry.unlink();
-        entry.linkBefore(ring);
     }
 
     /** Returns whether the producer has a stored batch with this base sequence or a later one. */
     public boolean hasReached(long producerId, int baseSequence) {
-        Entry entry = entries.get(producerId);
-        return entry != null && ((entry.baseSequences[entry.slot(0)] - baseSequence) & SEQUENCE_MASK) < HALF_RANGE;
+        ProducerEntry entry = entries.get(producerId);
+        return entry != null && entry.count() > 0 && reaches(entry.baseSequence(0), baseSequence);
     }
 
     public long duplicateBaseOffset() {
@@ -160,16 +221,18 @@ public final class ProducerTable {
 
     /** Visits the retained batches, least recently active producer first. Replaying them reproduces the table. */
     public void forEach(Visitor visitor) {
-        for (Entry entry = ring.next; entry != ring; entry = entry.next) {
-            for (int age = entry.count - 1; age >= 0; age--) {
-                int slot = entry.slot(age);
+        if (hasEvicted()) {
+            visitor.onBatch(EVICTED_ID, EVICTED_EPOCH, 0, 0, 1, evictedTimestamp);
+        }
+        for (ProducerEntry entry : oldestFirst()) {
+            for (int age = entry.count() - 1; age >= 0; age--) {
                 visitor.onBatch(
                         entry.producerId,
                         entry.epoch,
-                        entry.baseSequences[slot],
-                        entry.baseOffsets[slot],
-                        entry.nextOffsets[slot],
-                        entry.timestamps[slot]);
+                        entry.baseSequence(age),
+                        entry.baseOffset(age),
+                        entry.nextOffset(age),
+                        entry.timestamp(age));
             }
         }
     }
@@ -177,88 +240,92 @@ public final class ProducerTable {
     /** Expires idle producers. Call once an hour. */
     public void onHour() {
         hour++;
-        while (ring.next != ring && hour - ring.next.hour > IDLE_HOURS_MAX) {
-            removeOldest();
+        for (ProducerEntry entry : all()) {
+            if (hour - entry.hour > IDLE_HOURS_MAX) {
+                remove(entry);
+            }
+        }
+        if (hour - evictedHour > IDLE_HOURS_MAX) {
+            evictedTimestamp = NONE_EVICTED;
+            inheritedTimestamp = NONE_EVICTED;
         }
     }
 
+    /** Removes all producers, which frees their memory for other tables. */
     public void clear() {
-        entries.clear();
-        ring.next = ring;
-        ring.previous = ring;
+        all().forEach(this::remove);
     }
 
-    private Entry newEntry(long producerId, short epoch) {
-        Entry entry = entries.size() < PRODUCERS_MAX ? new Entry() : removeOldest();
-        entry.producerId = producerId;
-        entry.restart(epoch);
+    /** Makes the table share the memory of a lane. Called by that lane, before it uses the table. */
+    public void moveToLane(int lane) {
+        List<ProducerEntry> moved = oldestFirst();
+        inheritedTimestamp = evictedTimestamp;
+        pool = memory.ofLane(lane);
+        moved.forEach(pool::add);
+    }
+
+    void evict(ProducerEntry entry) {
+        for (int age = 0; age < entry.count(); age++) {
+            noteEviction(entry.timestamp(age));
+        }
+        pool.onEvicted(entry.producerId);
+        remove(entry);
+    }
+
+    private void noteEviction(long timestamp) {
+        evictedTimestamp = Math.max(evictedTimestamp, Math.max(timestamp, NONE_EVICTED + 1));
+        evictedHour = hour;
+    }
+
+    private ProducerEntry add(long producerId, short epoch, boolean isEstablished) {
+        if (entries.size() >= PRODUCERS_MAX) {
+            evictOldest();
+        }
+        ProducerEntry entry = new ProducerEntry(this, producerId, epoch);
+        entry.hour = hour;
+        entry.isEstablished = isEstablished;
+        pool.add(entry);
         entries.put(producerId, entry);
         return entry;
     }
 
-    private Entry removeOldest() {
-        Entry entry = ring.next;
+    /** Chooses by the rule of {@link ProducerPool}. */
+    private void evictOldest() {
+        List<ProducerEntry> oldest = oldestFirst();
+        long newcomers = oldest.stream().filter(entry -> !entry.isEstablished).count();
+        boolean sparesEstablished = newcomers > PRODUCERS_MAX / ProducerPool.NEW_PART;
+        oldest.stream()
+                .filter(entry -> entry.isEstablished != sparesEstablished)
+                .limit(EVICTED_AT_ONCE)
+                .forEach(this::evict);
+    }
+
+    private void remove(ProducerEntry entry) {
+        pool.remove(entry);
         entries.remove(entry.producerId);
-        entry.unlink();
-        return entry;
+        if (entries.capacity() > SLOTS_KEPT && entries.size() < entries.capacity() / SHRINK_PART) {
+            entries.compact();
+        }
+    }
+
+    private List<ProducerEntry> all() {
+        List<ProducerEntry> all = new ArrayList<>(entries.size());
+        entries.values().forEach(all::add);
+        return all;
+    }
+
+    /** Entries without a batch come last. */
+    private List<ProducerEntry> oldestFirst() {
+        List<ProducerEntry> all = all();
+        all.sort(Comparator.comparingLong(entry -> entry.count() == 0 ? Long.MAX_VALUE : entry.baseOffset(0)));
+        return all;
+    }
+
+    private static boolean reaches(int sequence, int other) {
+        return ((sequence - other) & SEQUENCE_MASK) < HALF_RANGE;
     }
 
     private static int plus(int sequence, int count) {
         return (sequence + count) & SEQUENCE_MASK;
-    }
-
-    /** A producer's last batches in a ring buffer, and its node in the LRU list. */
-    private static final class Entry {
-        private final int[] baseSequences = new int[BATCHES_KEPT];
-        private final int[] recordCounts = new int[BATCHES_KEPT];
-        private final long[] baseOffsets = new long[BATCHES_KEPT];
-        private final long[] nextOffsets = new long[BATCHES_KEPT];
-        private final long[] timestamps = new long[BATCHES_KEPT];
-        private long producerId = NO_PRODUCER_ID;
-        private short epoch;
-        private int hour;
-        private int head;
-        private int count;
-        private boolean hasEvicted;
-        private @Nullable Entry previous;
-        private Entry next = this;
-
-        private int slot(int age) {
-            return (head - age + BATCHES_KEPT) % BATCHES_KEPT;
-        }
-
-        private void restart(short newEpoch) {
-            epoch = newEpoch;
-            count = 0;
-            hasEvicted = false;
-        }
-
-        private void add(int baseSequence, long baseOffset, long nextOffset, long timestamp) {
-            head = (head + 1) % BATCHES_KEPT;
-            baseSequences[head] = baseSequence;
-            recordCounts[head] = (int) (nextOffset - baseOffset);
-            baseOffsets[head] = baseOffset;
-            nextOffsets[head] = nextOffset;
-            timestamps[head] = timestamp;
-            hasEvicted |= count == BATCHES_KEPT;
-            count = Math.min(count + 1, BATCHES_KEPT);
-        }
-
-        private void unlink() {
-            if (previous != null) {
-                previous.next = next;
-                next.previous = previous;
-                previous = null;
-                next = this;
-            }
-        }
-
-        private void linkBefore(Entry other) {
-            Entry before = other.previous == null ? other : other.previous;
-            previous = before;
-            next = other;
-            before.next = this;
-            other.previous = this;
-        }
     }
 }

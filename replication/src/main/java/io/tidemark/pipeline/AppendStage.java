@@ -9,6 +9,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.StorageException;
@@ -27,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.EpochClock;
 
 /**
  * The first stage, and the only writer of logs and producer tables. Appends, truncates, starts epochs, and derives this
@@ -47,6 +49,8 @@ final class AppendStage {
 
     private final PartitionMap<LanePartition> partitions;
     private final PartitionMap<ServedPartition> served;
+    private final int lane;
+    private final EpochClock wallClock;
     private final LeaseRule lease;
     private final LaneCounters counters;
     private final Supplier<ClusterImage> image;
@@ -65,6 +69,8 @@ final class AppendStage {
             FullLogs fullLogs) {
         this.partitions = partitions;
         this.served = served;
+        this.lane = context.config().lane();
+        this.wallClock = context.wallClock();
         this.lease = context.lease();
         this.counters = context.counters();
         this.image = context.image();
@@ -142,11 +148,16 @@ final class AppendStage {
         counters.metrics().onReleased(id);
         event.partition = partition;
         if (partition != null) {
-            logs.remove(partition.log);
+            disown(partition);
             // Blocks appends through remaining references, such as a fetch reply in flight.
             partition.failed = true;
             forgetRole(partition);
         }
+    }
+
+    private void disown(LanePartition partition) {
+        logs.remove(partition.log);
+        partition.handle.producers().clear();
     }
 
     private void onProduce(ReplicationEvent event) {
@@ -220,6 +231,9 @@ final class AppendStage {
         int baseSequence = batch.baseSequence();
         int records = batch.recordCount();
         ProducerTable.Check check = producers.check(producerId, producerEpoch, baseSequence, records);
+        if (producers.hasEvicted() && rejectIfEvicted(event, partition, check)) {
+            return;
+        }
         if (event.isConditional && check != ProducerTable.Check.DUPLICATE) {
             faults.touch(partition);
             if (!conditions.admit(event, partition, batch, leaderEpoch(partition))) {
@@ -264,6 +278,32 @@ final class AppendStage {
             case STALE_EPOCH -> event.fail(ErrorCode.STALE_PRODUCER_EPOCH, null);
             case UNKNOWN_PRODUCER -> event.fail(ErrorCode.UNKNOWN_PRODUCER, null);
         }
+    }
+
+    /** Rejects a batch that only an evicted entry of the producer table could have shown to be a duplicate. */
+    private boolean rejectIfEvicted(ReplicationEvent event, LanePartition partition, ProducerTable.Check check) {
+        boolean isUnverified = event.isConditional
+                ? event.expectedOffset == AppendConditions.NONE
+                : check == ProducerTable.Check.APPEND && batch.baseSequence() == 0;
+        if (!isUnverified) {
+            return false;
+        }
+        // An earlier attempt may have been stored with the leader's time, which can be behind the producer's.
+        boolean isStoredAsSent = partition.log.config().timestampType() == TimestampType.CREATE_TIME
+                && (partition.log.config().timestampDifferenceMax().equals(LogConfig.FOREVER)
+                        || batch.maxTimestamp() <= wallClock.time());
+        long timestamp = isStoredAsSent ? batch.maxTimestamp() : Long.MIN_VALUE;
+        ProducerTable producers = partition.handle.producers();
+        if (!producers.rejectIfEvicted(batch.producerId(), batch.producerEpoch(), batch.baseSequence(), timestamp)) {
+            return false;
+        }
+        batch.ensureValid();
+        event.fail(
+                ErrorCode.UNKNOWN_PRODUCER,
+                "the batch may be a duplicate, because producers were evicted: partition=" + partition.log.partition()
+                        + ", producerId=" + batch.producerId()
+                        + "; reuse producers, or raise memory.bytes on the brokers");
+        return true;
     }
 
     private long store(ReplicationEvent event, LanePartition partition, DirectBuffer buffer) {
@@ -460,9 +500,10 @@ final class AppendStage {
         LogHandle handle = assignment.log();
         if (handle != null && (partition == null || partition.failed)) {
             if (partition != null) {
-                logs.remove(partition.log);
+                disown(partition);
             }
             logs.add(handle.log());
+            handle.producers().moveToLane(lane);
             partition = new LanePartition(assignment.id(), handle);
             partitions.put(partition.id, partition);
             served.put(partition.id, partition.served);

@@ -178,7 +178,7 @@ class ProducerTableTest {
         }
     }
 
-    // The limit, and one past it: the producer that wrote longest ago is forgotten.
+    // The limit, and one past it: the producers that wrote longest ago are forgotten.
     @Test
     void shouldForgetTheProducerThatWroteLongestAgo() {
         for (int id = 0; id < ProducerTable.PRODUCERS_MAX; id++) {
@@ -189,10 +189,11 @@ class ProducerTableTest {
 
         append(1_000_000, EPOCH, 0, 1);
 
-        assertEquals(ProducerTable.PRODUCERS_MAX, table.size());
+        assertEquals(ProducerTable.PRODUCERS_MAX - 1024 + 1, table.size());
         assertEquals(UNKNOWN_PRODUCER, table.check(1, EPOCH, 1, 1));
+        assertEquals(UNKNOWN_PRODUCER, table.check(1024, EPOCH, 1, 1));
         assertEquals(APPEND, table.check(0, EPOCH, 2, 1));
-        assertEquals(APPEND, table.check(2, EPOCH, 1, 1));
+        assertEquals(APPEND, table.check(1025, EPOCH, 1, 1));
         assertEquals(DUPLICATE, table.check(1_000_000, EPOCH, 0, 1));
     }
 

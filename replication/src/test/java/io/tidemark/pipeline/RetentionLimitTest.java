@@ -11,6 +11,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.partition.ProducerMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +38,8 @@ final class RetentionLimitTest {
         try (LogStore store = LogStore.open(
                 directory,
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build())) {
-            MaintenanceAgent agent = new MaintenanceAgent("maintenance", 1, store, config, SystemNanoClock.INSTANCE);
+            MaintenanceAgent agent = new MaintenanceAgent(
+                    "maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
                     agent.open(new TopicPartition("orders", 0), new UUID(1, 2)).toCompletableFuture();
             agent.doWork();
@@ -77,7 +79,8 @@ final class RetentionLimitTest {
                 disk,
                 SystemEpochClock.INSTANCE,
                 SystemNanoClock.INSTANCE)) {
-            MaintenanceAgent agent = new MaintenanceAgent("maintenance", 1, store, config, SystemNanoClock.INSTANCE);
+            MaintenanceAgent agent = new MaintenanceAgent(
+                    "maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
                     agent.open(orders, new UUID(1, 2)).toCompletableFuture();
             agent.doWork();
@@ -109,8 +112,13 @@ final class RetentionLimitTest {
         TopicPartition orders = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(
                 directory, LogStoreConfig.defaults(), disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
-            MaintenanceAgent agent =
-                    new MaintenanceAgent("maintenance", 1, store, LogConfig.defaults(), SystemNanoClock.INSTANCE);
+            MaintenanceAgent agent = new MaintenanceAgent(
+                    "maintenance",
+                    1,
+                    store,
+                    LogConfig.defaults(),
+                    new ProducerMemory(1 << 20, 1),
+                    SystemNanoClock.INSTANCE);
             CompletableFuture<LogHandle> opening =
                     agent.open(orders, new UUID(1, 2)).toCompletableFuture();
             agent.doWork();

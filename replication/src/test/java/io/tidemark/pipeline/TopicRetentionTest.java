@@ -11,6 +11,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.partition.ProducerMemory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +45,8 @@ class TopicRetentionTest {
                 new SystemFileSystem(),
                 () -> 0,
                 nowNs::get)) {
-            MaintenanceAgent agent = new MaintenanceAgent("maintenance", 1, store, config, nowNs::get);
+            MaintenanceAgent agent =
+                    new MaintenanceAgent("maintenance", 1, store, config, new ProducerMemory(1 << 20, 1), nowNs::get);
             agent.onStart();
             var opening = agent.open(ORDERS, new UUID(1, 2));
             agent.doWork();

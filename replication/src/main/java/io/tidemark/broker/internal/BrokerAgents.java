@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.partition.ProducerMemory;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.ControllerConfig;
@@ -78,8 +79,11 @@ public final class BrokerAgents {
         this.coordination = new CountedCoordination(coordination);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         portOverride = config.advertisedPort();
+        long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
+        ProducerMemory producers = new ProducerMemory(producerBytes, config.lanes());
+        memory.add(MemoryShare.PRODUCERS, producerBytes, producers::usedBytes, producers::evictions);
         maintenance = new MaintenanceAgent(
-                threadName(config, "maintenance"), config.brokerId(), store, logConfig(config), seams.nanoClock());
+                threadName(config, "maintenance"), config.brokerId(), store, logConfig(config), producers, seams.nanoClock());
         ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
         conductor = new ConductorAgent(new ConductorContext(
                 threadName(config, "conductor"),
