@@ -22,6 +22,7 @@ import io.tidemark.log.store.StoreCleaner;
 import io.tidemark.log.store.StoreListeners;
 import io.tidemark.log.store.StoreLock;
 import io.tidemark.log.store.StoreMaintenance;
+import io.tidemark.log.store.StoreMemory;
 import io.tidemark.log.store.StoreMetadata;
 import io.tidemark.log.store.StoreRecovery;
 import io.tidemark.log.store.StoreRetention;
@@ -76,6 +77,7 @@ public final class LogStore implements AutoCloseable {
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
     private final StoreCleaner cleaner;
+    private final StoreMemory memory;
     private final StoreClock clock;
     private final StoreListeners listeners;
     private final OpenLogs logs = new OpenLogs();
@@ -110,13 +112,15 @@ public final class LogStore implements AutoCloseable {
         this.loader = new LogLoader(fileSystem, directories, storeMetadata, cache, context);
         this.removal = new LogRemoval(directories, storeMetadata, cleanup, nanoClock);
         this.scrubber = new StoreScrubber(config.scrubInterval(), clock.nowMs());
+        this.memory = new StoreMemory(cache, config.segmentMemoryBytes(), directory);
         this.maintenance = new StoreMaintenance(
                 context,
                 writers,
                 new StoreRetention(storeMetadata.offsets(), config, listeners.sizeLimit(), clock.nowMs()),
                 storeMetadata,
                 removal,
-                scrubber);
+                scrubber,
+                memory);
     }
 
     /**
@@ -578,6 +582,11 @@ public final class LogStore implements AutoCloseable {
      */
     public long scrubbedBytes() {
         return scrubber.bytes();
+    }
+
+    /** Returns the heap use that grows with the data. Does not wait for the disk, and also works after closing. */
+    public LogStoreMemory memory() {
+        return memory.use(cleaner.reservedBytes());
     }
 
     /** Returns the last checkpointed high watermark, which may be stale, or 0 if there is none. */

@@ -17,7 +17,8 @@ import java.util.OptionalInt;
  *     allows a process 65,530 by default.
  * @param indexMemoryBytes maximum heap for indexes of closed segments, 0 or more; default an eighth of the maximum
  *     heap. A 1 GiB segment needs 2 MiB, plus 4 MiB if searched by time. Reloading an evicted index takes about a
- *     millisecond.
+ *     millisecond. The indexes of active segments may take as much again: they get fewer entries above half of that,
+ *     and the segments with the largest ones are rolled at the limit.
  * @param writersMax maximum logs that keep an idle active segment mapped and open, 1 to {@value #MAPPINGS_MAX}; default
  *     1024, or an eighth of the limit on open files if that is less.
  *     Each uses a mapping and a file descriptor; reopening adds tens of microseconds to an append.
@@ -40,6 +41,8 @@ import java.util.OptionalInt;
  * @param activeWritersMax maximum logs that keep their active segment open if they were written in the last 5 minutes,
  *     {@code writersMax} to {@value #MAPPINGS_MAX}; default 16,384, or {@code writersMax} if that was set. The part
  *     above {@code writersMax} is used only on Linux, while the process has descriptors and mappings to spare.
+ * @param segmentMemoryBytes heap for closed segments at 256 bytes each, 0 or more; default an eighth of the maximum
+ *     heap. Above it, a log's new segments hold at least an eighth of the log, even if that exceeds its segment size.
  */
 public record LogStoreConfig(
         int mappingsMax,
@@ -51,7 +54,8 @@ public record LogStoreConfig(
         long reserveBytes,
         Duration scrubInterval,
         long cleanerMemoryBytes,
-        int activeWritersMax) {
+        int activeWritersMax,
+        long segmentMemoryBytes) {
     /** The value of {@code reserveBytes} that selects 5% of the disk, at most 1 GiB. */
     public static final long RESERVE_BY_DISK = -1;
     /** The upper limit of {@code mappingsMax}, {@code writersMax} and {@code activeWritersMax}. */
@@ -60,6 +64,7 @@ public record LogStoreConfig(
     private static final long RESERVE_MAX = 1L << 30;
     private static final int RESERVE_PART = 20;
     private static final int HEAP_PART = 8;
+    private static final long MEMORY_DEFAULT = Runtime.getRuntime().maxMemory() / HEAP_PART;
     private static final long CLEANER_MEMORY_DEFAULT =
             Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 16);
     private static final Duration INTERVAL_MAX = Duration.ofDays(1);
@@ -74,6 +79,7 @@ public record LogStoreConfig(
         final List<String> problems = new ArrayList<>();
         check(problems, "mappingsMax", mappingsMax, 1, MAPPINGS_MAX);
         check(problems, "indexMemoryBytes", indexMemoryBytes, 0, Long.MAX_VALUE);
+        check(problems, "segmentMemoryBytes", segmentMemoryBytes, 0, Long.MAX_VALUE);
         check(problems, "writersMax", writersMax, 1, MAPPINGS_MAX);
         if (activeWritersMax != writersMax) {
             check(problems, "activeWritersMax", activeWritersMax, writersMax, MAPPINGS_MAX);
@@ -87,6 +93,32 @@ public record LogStoreConfig(
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid store configuration: " + String.join("; ", problems));
         }
+    }
+
+    /** Creates a configuration with the default {@code segmentMemoryBytes}. */
+    public LogStoreConfig(
+            int mappingsMax,
+            long indexMemoryBytes,
+            int writersMax,
+            Duration checkpointInterval,
+            Duration retentionInterval,
+            long bytesMax,
+            long reserveBytes,
+            Duration scrubInterval,
+            long cleanerMemoryBytes,
+            int activeWritersMax) {
+        this(
+                mappingsMax,
+                indexMemoryBytes,
+                writersMax,
+                checkpointInterval,
+                retentionInterval,
+                bytesMax,
+                reserveBytes,
+                scrubInterval,
+                cleanerMemoryBytes,
+                activeWritersMax,
+                MEMORY_DEFAULT);
     }
 
     /** Creates a configuration with the default {@code cleanerMemoryBytes} and no writers above {@code writersMax}. */
@@ -147,7 +179,8 @@ public record LogStoreConfig(
     /** A configuration builder; not thread-safe. */
     public static final class Builder {
         private int mappingsMax = 1024;
-        private long indexMemoryBytes = Runtime.getRuntime().maxMemory() / HEAP_PART;
+        private long indexMemoryBytes = MEMORY_DEFAULT;
+        private long segmentMemoryBytes = MEMORY_DEFAULT;
         private int writersMax = (int) Math.max(1, Math.min(1024, SystemFileSystem.openFilesMax() / 8));
         private Duration checkpointInterval = Duration.ofSeconds(5);
         private Duration retentionInterval = Duration.ofSeconds(30);
@@ -179,6 +212,17 @@ public record LogStoreConfig(
          */
         public Builder indexMemoryBytes(long bytes) {
             this.indexMemoryBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Sets the memory for closed segments, above which new segments are larger.
+         *
+         * @param bytes see {@link LogStoreConfig}
+         * @return this
+         */
+        public Builder segmentMemoryBytes(long bytes) {
+            this.segmentMemoryBytes = bytes;
             return this;
         }
 
@@ -288,7 +332,8 @@ public record LogStoreConfig(
                     reserveBytes,
                     scrubInterval,
                     cleanerMemoryBytes,
-                    activeWritersMax.orElse(activeWritersDefault));
+                    activeWritersMax.orElse(activeWritersDefault),
+                    segmentMemoryBytes);
         }
     }
 }

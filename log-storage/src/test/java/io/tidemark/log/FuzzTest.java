@@ -143,7 +143,7 @@ class FuzzTest {
     @Test
     void shouldDecodeIndexFilesOrRejectThem() {
         final SplittableRandom random = random();
-        final IndexMemory memory = new IndexMemory();
+        final IndexMemory memory = new IndexMemory(1 << 30);
         final OffsetIndex offsets = new OffsetIndex(4096, memory);
         final TimeIndex times = new TimeIndex(4096, memory);
         for (int i = 0; i < 40; i++) {

@@ -215,6 +215,14 @@ public final class LogMaintenance {
         return writer == null ? 0 : writer.bufferBytes();
     }
 
+    public long activeIndexBytes() {
+        return state.view().active().indexBytes();
+    }
+
+    public int closedSegmentCount() {
+        return state.view().segmentCount() - 1;
+    }
+
     /** Store time of the last observed append, or {@code Long.MIN_VALUE} if there was none since opening. */
     public long changedMs() {
         return retention.changedMs();

@@ -17,17 +17,12 @@ final class ChannelWriter {
     /** Bounds the direct buffer that the JDK keeps per thread for writes from the heap. */
     private static final int HEAP_WRITE_MAX = 256 * 1024;
 
-    private final FileHandle file;
     private ByteBuffer staged = ByteBuffer.allocate(0);
     private final UnsafeBuffer stagedBuffer = new UnsafeBuffer(staged);
     /** The array or buffer that {@link #view} shows. */
     private @Nullable Object viewed;
 
     private ByteBuffer view = staged;
-
-    ChannelWriter(FileHandle file) {
-        this.file = file;
-    }
 
     /** Copies a batch, or just its header, to the staging buffer. Keeps the bytes before {@code at}. */
     void stage(int at, DirectBuffer batch, int from, int length) {
@@ -56,13 +51,13 @@ final class ChannelWriter {
         return BatchDescriptor.maxTimestamp(stagedBuffer, at);
     }
 
-    void writeStaged(int length, int position) throws IOException {
+    void writeStaged(FileHandle file, int length, int position) throws IOException {
         file.write(staged.clear().limit(length), position);
     }
 
     /** Writes straight from a buffer that wraps an array or a byte buffer. */
     @SuppressWarnings("ReferenceEquality")
-    void write(DirectBuffer source, int from, int length, int position) throws IOException {
+    void write(FileHandle file, DirectBuffer source, int from, int length, int position) throws IOException {
         final byte[] array = source.byteArray();
         final Object memory = array != null ? array : source.byteBuffer();
         if (memory != viewed) {

@@ -2,6 +2,14 @@ package io.tidemark.log.segment;
 
 /** Decides which batches of a segment get an entry in its two indexes. Not thread-safe. */
 public final class IndexBuilder {
+    /** The interval while index memory is scarce. A lookup then reads more batch headers. */
+    private static final int SPARSE_INTERVAL_BYTES = 128 * 1024;
+    /** Entries are reported in groups, because the counter is shared among threads. */
+    private static final int REPORTED_ENTRIES = 32;
+
+    private static final int ENTRY_BYTES = 3 * Long.BYTES;
+
+    private final IndexMemory memory;
     private final OffsetIndex index;
     private final TimeIndex times;
     private final long baseOffset;
@@ -13,6 +21,7 @@ public final class IndexBuilder {
     }
 
     public IndexBuilder(OffsetIndex index, TimeIndex times, long baseOffset, int intervalBytes, long bytesSinceEntry) {
+        this.memory = index.entries().memory();
         this.index = index;
         this.times = times;
         this.baseOffset = baseOffset;
@@ -24,12 +33,19 @@ public final class IndexBuilder {
         final long relative = lastOffset - baseOffset;
         times.add(maxTimestamp, relative);
         // A segment of an older build may hold offsets too far from its base (ST-02): those are found by scanning.
-        if (bytesSinceEntry > intervalBytes && relative <= Integer.MAX_VALUE && !index.isFull()) {
+        if (isEntryDue() && relative <= Integer.MAX_VALUE && !index.isFull()) {
             index.append((int) relative, position);
             times.addEntry();
             bytesSinceEntry = 0;
+            if (index.entryCount() % REPORTED_ENTRIES == 0) {
+                memory.onAdded(REPORTED_ENTRIES * ENTRY_BYTES);
+            }
         }
         bytesSinceEntry += sizeInBytes;
+    }
+
+    private boolean isEntryDue() {
+        return bytesSinceEntry > intervalBytes && (bytesSinceEntry > SPARSE_INTERVAL_BYTES || !memory.isScarce());
     }
 
     public OffsetIndex index() {

@@ -24,6 +24,15 @@ final class IndexEntries {
         this.memory = memory;
     }
 
+    /** Returns the heap for so many longs, which above the small sizes is whole pages. */
+    static long bytesFor(int longs) {
+        return (long) (longs <= SMALL_LONGS_MAX ? longs : (longs + PAGE_MASK) & ~PAGE_MASK) * Long.BYTES;
+    }
+
+    IndexMemory memory() {
+        return memory;
+    }
+
     long get(int at) {
         return pages[at >>> PAGE_SHIFT][at & PAGE_MASK];
     }

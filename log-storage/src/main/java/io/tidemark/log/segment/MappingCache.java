@@ -1,26 +1,83 @@
 package io.tidemark.log.segment;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An LRU bound on the mappings and index memory of inactive segments. Leases survive eviction. Thread-safe; no segment
- * lock is taken while the cache lock is held.
+ * An LRU bound on the mappings and index memory of inactive segments, and the other memory that a store's segments
+ * share. Leases survive eviction. Thread-safe; no segment lock is taken while the cache lock is held.
  */
 public final class MappingCache {
+    private static final int ENLARGED_PART = 8;
+    private static final int ENLARGED_BYTES_MAX = 1 << 30;
+
     private final int mappingsMax;
     private final long indexBytesMax;
-    private final IndexMemory memory = new IndexMemory();
+    private final IndexMemory memory;
     private final List<Segment> mapped = new ArrayList<>();
+    /** As many as were ever in use at once. Guarded by itself. */
+    private final ArrayDeque<ChannelWriter> channelWriters = new ArrayDeque<>();
+
+    private final AtomicLong enlargedSegments = new AtomicLong();
+    private volatile boolean isEnlarging;
     private int ticks;
 
     public MappingCache(int mappingsMax, long indexBytesMax) {
         this.mappingsMax = mappingsMax;
         this.indexBytesMax = indexBytesMax;
+        this.memory = new IndexMemory(indexBytesMax);
     }
 
-    IndexMemory memory() {
+    public IndexMemory memory() {
         return memory;
+    }
+
+    ChannelWriter takeChannelWriter() {
+        synchronized (channelWriters) {
+            return channelWriters.isEmpty() ? new ChannelWriter() : channelWriters.pop();
+        }
+    }
+
+    void giveBack(ChannelWriter writer) {
+        synchronized (channelWriters) {
+            channelWriters.push(writer);
+        }
+    }
+
+    public void enlargeSegments(boolean isDue) {
+        isEnlarging = isDue;
+    }
+
+    /**
+     * Returns the size for a log's active segment. While the store has too many segments, that is at least an eighth of
+     * the log, so that their number grows only with the logarithm of the data.
+     */
+    public int segmentBytes(int configured, LogView log) {
+        final int enlarged = isEnlarging ? (int) Math.min(ENLARGED_BYTES_MAX, log.sizeBytes() / ENLARGED_PART) : 0;
+        if (enlarged <= configured) {
+            return configured;
+        }
+        enlargedSegments.incrementAndGet();
+        return enlarged;
+    }
+
+    public long enlargedSegments() {
+        return enlargedSegments.get();
+    }
+
+    /** Returns the heap of all indexes and unused pages. */
+    public long indexBytes() {
+        return cachedIndexBytes() + memory.activeAndFreeBytes();
+    }
+
+    private synchronized long cachedIndexBytes() {
+        long bytes = 0;
+        for (int i = 0; i < mapped.size(); i++) {
+            bytes += mapped.get(i).indexBytes();
+        }
+        return bytes;
     }
 
     /** A number that grows with the use of mappings. Races only make the order of use less exact. */
@@ -38,10 +95,7 @@ public final class MappingCache {
     private synchronized List<Segment> addAndChoose(Segment segment) {
         mapped.remove(segment);
         mapped.add(segment);
-        long bytes = 0;
-        for (int i = 0; i < mapped.size(); i++) {
-            bytes += mapped.get(i).indexBytes();
-        }
+        long bytes = cachedIndexBytes();
         List<Segment> victims = List.of();
         while (mapped.size() > 1 && (mapped.size() > mappingsMax || bytes > indexBytesMax)) {
             final Segment victim = mapped.remove(oldest());

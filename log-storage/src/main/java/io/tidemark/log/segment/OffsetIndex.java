@@ -124,7 +124,7 @@ public final class OffsetIndex {
     }
 
     long memoryBytes() {
-        return (long) entryCount() * Long.BYTES;
+        return IndexEntries.bytesFor(entryCount());
     }
 
     IndexEntries entries() {

@@ -37,7 +37,6 @@ public final class Segment {
 
     private final SegmentDirectory directory;
     private final long baseOffset;
-    private final Path path;
     private final SegmentFile file;
     private final SegmentIndexes indexes;
 
@@ -71,8 +70,7 @@ public final class Segment {
             boolean sealed) {
         this.directory = directory;
         this.baseOffset = baseOffset;
-        this.path = directory.path(baseOffset, SegmentFileName.LOG);
-        this.file = new SegmentFile(directory.fileSystem(), path);
+        this.file = new SegmentFile(directory, baseOffset);
         this.size = size;
         this.indexes = new SegmentIndexes(this, directory, index, times);
         this.sealed = sealed;
@@ -90,7 +88,7 @@ public final class Segment {
     public Segment shortenedTo(int position) {
         final MappedFile lease = acquire();
         if (lease == null) {
-            throw new IllegalStateException("segment is retired: file=" + path);
+            throw new IllegalStateException("segment is retired: file=" + path());
         }
         try {
             final OffsetIndex copy =
@@ -108,7 +106,11 @@ public final class Segment {
     }
 
     public Path path() {
-        return path;
+        return file.path();
+    }
+
+    MappingCache cache() {
+        return directory.cache();
     }
 
     public int size() {
@@ -149,17 +151,17 @@ public final class Segment {
             return false;
         }
         if (mapping == null) {
-            try (FileHandle opened = directory.fileSystem().open(path, OpenMode.READ)) {
+            try (FileHandle opened = directory.fileSystem().open(path(), OpenMode.READ)) {
                 final int bytes = size();
                 if (opened.size() < bytes) {
-                    throw new CorruptLogException("segment file is shorter than expected: file=" + path
+                    throw new CorruptLogException("segment file is shorter than expected: file=" + path()
                             + ", sizeBytes=" + opened.size() + ", expectedBytes=" + bytes
                             + "; restore the file or fetch the log from another replica");
                 }
                 mapping = opened.map(bytes, false);
                 isWritable = false;
             } catch (final IOException e) {
-                throw new StorageException("segment cannot be mapped: file=" + path + "; check the disk", e);
+                throw new StorageException("segment cannot be mapped: file=" + path() + "; check the disk", e);
             }
         }
         return true;
@@ -365,8 +367,8 @@ public final class Segment {
 
     /** Returns the error for an unreadable batch that is provably not corrupt, or null for any other bytes. */
     public @Nullable UnsupportedFormatException unsupportedAt(int position) {
-        try (FileHandle opened = directory.fileSystem().open(path, OpenMode.READ)) {
-            final UnsupportedBatch batch = UnsupportedBatch.at(opened, path, position, size());
+        try (FileHandle opened = directory.fileSystem().open(path(), OpenMode.READ)) {
+            final UnsupportedBatch batch = UnsupportedBatch.at(opened, path(), position, size());
             return batch != null && batch.isChecksummed() ? batch.toException() : null;
         } catch (final IOException e) {
             // The caller reports the batch as corrupt.
@@ -381,7 +383,7 @@ public final class Segment {
         }
         final int left = limit - at;
         final BatchDefect defect = BatchValidator.checkHeader(buffer, at, left, Integer.MAX_VALUE);
-        return new CorruptLogException("invalid batch header: file=" + path + ", position=" + at + ", "
+        return new CorruptLogException("invalid batch header: file=" + path() + ", position=" + at + ", "
                 + defect.textAt(buffer, at, left) + ", sizeBytes=" + limit
                 + "; the file is corrupt, fetch the log from another replica");
     }
@@ -409,7 +411,7 @@ public final class Segment {
         return indexes.maxTimestamp();
     }
 
-    long indexBytes() {
+    public long indexBytes() {
         return indexes.memoryBytes();
     }
 

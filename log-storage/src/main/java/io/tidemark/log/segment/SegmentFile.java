@@ -1,7 +1,6 @@
 package io.tidemark.log.segment;
 
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,22 +12,27 @@ import org.jspecify.annotations.Nullable;
  * reports a failed write only to files that were open when it failed. Thread-safe; the monitor guards the handle.
  */
 final class SegmentFile {
-    private final FileSystem fileSystem;
-    private final Path path;
+    private final SegmentDirectory directory;
+    private final long baseOffset;
     private @Nullable FileHandle handle;
     private int doubtFrom;
     private int doubtTo;
 
-    SegmentFile(FileSystem fileSystem, Path path) {
-        this.fileSystem = fileSystem;
-        this.path = path;
+    SegmentFile(SegmentDirectory directory, long baseOffset) {
+        this.directory = directory;
+        this.baseOffset = baseOffset;
+    }
+
+    /** Not stored, because it would more than double the heap of a closed segment. */
+    Path path() {
+        return directory.path(baseOffset, SegmentFileName.LOG);
     }
 
     /** The open file; it is opened when it is not. */
     synchronized FileHandle open() throws IOException {
         FileHandle open = handle;
         if (open == null) {
-            open = fileSystem.open(path, OpenMode.WRITE);
+            open = directory.fileSystem().open(path(), OpenMode.WRITE);
             handle = open;
         }
         return open;
@@ -76,7 +80,7 @@ final class SegmentFile {
             chunk.clear().limit(Math.min(chunk.capacity(), doubtTo - at));
             final int n = file.read(chunk, at);
             if (n == 0) {
-                throw new IOException("segment file became shorter: file=" + path + ", position=" + at
+                throw new IOException("segment file became shorter: file=" + path() + ", position=" + at
                         + ", expectedBytes=" + doubtTo);
             }
             file.write(chunk.flip(), at);

@@ -74,7 +74,9 @@ public final class SegmentWriter {
 
     private final Segment segment;
     private final FileHandle file;
-    private final ChannelWriter channel;
+    /** Holds the gathered batches. Other writes borrow one from the store. */
+    private final @Nullable ChannelWriter gatherer;
+
     private final MappedFile mapping;
     private final UnsafeBuffer buffer;
     private final int capacity;
@@ -106,6 +108,9 @@ public final class SegmentWriter {
     /** Whether the last batch was stored into the mapping. The appender's. */
     private boolean isMapped;
 
+    /** The maximum timestamp of the last batch, unless it was stored into the mapping. The appender's. */
+    private long stagedMaxTimestamp;
+
     private boolean stopped;
     private int gathered;
 
@@ -134,7 +139,7 @@ public final class SegmentWriter {
         final int indexed = last == OffsetIndex.NO_ENTRY ? 0 : OffsetIndex.position(last);
         index = new IndexBuilder(
                 existing, segment.times(), segment.baseOffset(), settings.indexIntervalBytes(), size - indexed);
-        channel = new ChannelWriter(file);
+        gatherer = gathers() ? new ChannelWriter() : null;
         mapping = file.map(capacity, true);
         buffer = mapping.buffer();
         allocated = size;
@@ -148,7 +153,7 @@ public final class SegmentWriter {
     }
 
     public int bufferBytes() {
-        return channel.bufferBytes();
+        return gatherer == null ? 0 : gatherer.bufferBytes();
     }
 
     public boolean isEmptyAndSmallerThan(int sizeInBytes) {
@@ -273,15 +278,18 @@ public final class SegmentWriter {
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
         final int staged = isLarge ? HEADER : length;
-        channel.stage(gathered, batch, from, staged);
-        channel.completeHeader(gathered, baseOffset, leaderEpoch, stamp);
-        if (gathers()) {
-            return true;
-        }
-        if (segment.size() + length <= allocated) {
-            write(batch, from, length, staged);
-        } else {
-            writeAllocating(batch, from, length, staged);
+        final ChannelWriter channel = gatherer == null ? segment.cache().takeChannelWriter() : gatherer;
+        try {
+            channel.stage(gathered, batch, from, staged);
+            channel.completeHeader(gathered, baseOffset, leaderEpoch, stamp);
+            stagedMaxTimestamp = channel.maxTimestamp(gathered);
+            if (gatherer == null) {
+                write(channel, batch, from, length, staged);
+            }
+        } finally {
+            if (gatherer == null) {
+                segment.cache().giveBack(channel);
+            }
         }
         return true;
     }
@@ -331,21 +339,28 @@ public final class SegmentWriter {
                 && target.getLong(at + tail) == batch.getLong(from + tail);
     }
 
-    private synchronized void writeAllocating(DirectBuffer batch, int from, int length, int staged) throws IOException {
-        final int end = Math.max(allocated, segment.size() + length);
-        settings.reserve().take(end - (long) allocated);
-        write(batch, from, length, staged);
-        allocated = end;
+    private void write(ChannelWriter channel, DirectBuffer batch, int from, int length, int staged) throws IOException {
+        if (segment.size() + length <= allocated) {
+            writeParts(channel, batch, from, length, staged);
+            return;
+        }
+        synchronized (this) {
+            final int end = Math.max(allocated, segment.size() + length);
+            settings.reserve().take(end - (long) allocated);
+            writeParts(channel, batch, from, length, staged);
+            allocated = end;
+        }
     }
 
     /** Writes the staged start of a batch last, so that readers of the file ignore a partly written remainder. */
-    private void write(DirectBuffer batch, int from, int length, int staged) throws IOException {
+    private void writeParts(ChannelWriter channel, DirectBuffer batch, int from, int length, int staged)
+            throws IOException {
         final int at = segment.size();
         try {
             if (staged < length) {
-                channel.write(batch, from + staged, length - staged, at + staged);
+                channel.write(file, batch, from + staged, length - staged, at + staged);
             }
-            channel.writeStaged(staged, at);
+            channel.writeStaged(file, staged, at);
         } catch (final NoSpaceException e) {
             staleEnd = Math.max(staleEnd, at + length);
             synchronized (this) {
@@ -366,9 +381,9 @@ public final class SegmentWriter {
     }
 
     public void writeGathered() throws IOException {
-        if (gathered > 0) {
+        if (gathered > 0 && gatherer != null) {
             final int at = segment.size();
-            channel.writeStaged(gathered, at);
+            gatherer.writeStaged(file, gathered, at);
             segment.publish(at + gathered);
             gathered = 0;
         }
@@ -377,7 +392,7 @@ public final class SegmentWriter {
     /** Indexes the stored batch and shows it to readers of this segment, unless it was only buffered. */
     public void publish(long lastOffset, int length) {
         final int at = segment.size();
-        final long maxTimestamp = isMapped ? BatchDescriptor.maxTimestamp(buffer, at) : channel.maxTimestamp(gathered);
+        final long maxTimestamp = isMapped ? BatchDescriptor.maxTimestamp(buffer, at) : stagedMaxTimestamp;
         index.add(lastOffset, at + gathered, length, maxTimestamp);
         if (gathers()) {
             gathered += length;

@@ -123,7 +123,7 @@ public final class TimeIndex {
     }
 
     long memoryBytes() {
-        return (long) entryCount() * SLOTS * Long.BYTES;
+        return IndexEntries.bytesFor(entryCount() * SLOTS);
     }
 
     IndexEntries entries() {

@@ -23,7 +23,7 @@ public final class StoreCleaner {
     private final long intervalMs;
     private long checkAtMs = Long.MIN_VALUE;
     private int turn;
-    private @Nullable Running running;
+    private volatile @Nullable Running running;
 
     private record Running(LogCleaner cleaner, CompactionPass pass) {}
 
@@ -70,6 +70,11 @@ public final class StoreCleaner {
         }
         checkAtMs = nowMs + intervalMs * Math.max(1, logs.size() / LOGS_PER_INTERVAL);
         return work;
+    }
+
+    /** Returns the memory that the current pass may use. Does not wait for the pass. */
+    public long reservedBytes() {
+        return running == null ? 0 : memoryBytes;
     }
 
     /** Compacts a log on the calling thread, in place of the current pass. */

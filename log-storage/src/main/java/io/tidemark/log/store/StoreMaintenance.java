@@ -20,6 +20,7 @@ public final class StoreMaintenance {
     private final StoreMetadata storeMetadata;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
+    private final StoreMemory memory;
     private final ChangedLogs changed = new ChangedLogs();
     private final Path directory;
     private long nextWarningMs = Long.MIN_VALUE;
@@ -30,7 +31,8 @@ public final class StoreMaintenance {
             StoreRetention retention,
             StoreMetadata storeMetadata,
             LogRemoval removal,
-            StoreScrubber scrubber) {
+            StoreScrubber scrubber,
+            StoreMemory memory) {
         this.context = context;
 
         this.writers = writers;
@@ -38,6 +40,7 @@ public final class StoreMaintenance {
         this.storeMetadata = storeMetadata;
         this.removal = removal;
         this.scrubber = scrubber;
+        this.memory = memory;
         this.directory = storeMetadata.directory();
     }
 
@@ -64,6 +67,7 @@ public final class StoreMaintenance {
         if (checksAll || writers.mayExceedLimit()) {
             work += writers.park(all, context.reserve().isLow(), nowMs);
         }
+        work += checksAll ? memory.run(all, nowMs) : 0;
         if (context.reserve().isLow()) {
             context.reserve().refresh();
         }

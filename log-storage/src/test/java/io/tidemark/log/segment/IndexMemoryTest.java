@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class IndexMemoryTest {
     private static final int PAGE = IndexMemory.PAGE_LONGS;
 
-    private final IndexMemory memory = new IndexMemory();
+    private final IndexMemory memory = new IndexMemory(1 << 30);
 
     @TempDir
     Path directory;

@@ -139,6 +139,7 @@ public final class BrokerAgents {
                     new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes()),
                     seams.security())));
         }
+        reportMemory(config);
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));
         store.onCorruption((log, corruption) -> {
@@ -146,6 +147,13 @@ public final class BrokerAgents {
             lanes.forEach(lane -> lane.proxy().logCorrupt(log, corruption));
             return false;
         });
+    }
+
+    private void reportMemory(BrokerConfig config) {
+        long total = config.memoryBytes();
+        memory.add(MemoryShare.INDEXES, MemoryShare.INDEXES.of(total), () -> store.memory().indexBytes(), () -> store.memory().earlyRolls());
+        memory.add(MemoryShare.SEGMENTS, MemoryShare.SEGMENTS.of(total), () -> store.memory().segmentBytes(), () -> store.memory().enlargedSegments());
+        memory.add(MemoryShare.CLEANER, config.cleanerMemoryBytes(), () -> store.memory().cleanerBytes(), () -> 0);
     }
 
     /**
@@ -163,7 +171,9 @@ public final class BrokerAgents {
                                     .bytesMax(config.dataBytesMax())
                                     .reserveBytes(config.reserveBytes())
                                     .scrubInterval(config.scrubInterval())
-                                    .indexMemoryBytes(MemoryShare.INDEXES.of(config.memoryBytes()))
+                                    // The store uses as much again for active segments, and half for unused pages.
+                                    .indexMemoryBytes(MemoryShare.INDEXES.of(config.memoryBytes()) / 5 * 2)
+                                    .segmentMemoryBytes(MemoryShare.SEGMENTS.of(config.memoryBytes()))
                                     .cleanerMemoryBytes(config.cleanerMemoryBytes())
                                     .build());
         } catch (StorageException failed) {

@@ -15,10 +15,9 @@ public enum MemoryShare {
     GROUPS(8),
     /** The key map of compaction. */
     CLEANER(6),
-    /** Indexes of closed segments. */
-    INDEXES(4),
-    /** Buffers of active segments and codecs. */
-    LOG_BUFFERS(3);
+    INDEXES(5),
+    /** Closed segments, without their indexes. */
+    SEGMENTS(2);
 
     private static final int WHOLE = 64;
 

@@ -1,0 +1,99 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.Log;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.LogStoreMemory;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.core.LogMaintenance;
+import io.tidemark.log.segment.MappingCache;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Bounds the heap that grows with a store's data. The largest indexes of active segments are made evictable by rolling
+ * them, and a store with too many segments makes new ones larger. Maintenance thread only, except for {@link #use}.
+ */
+public final class StoreMemory {
+    /** A closed segment without its indexes. */
+    private static final int SEGMENT_BYTES = 256;
+    /** Rolling a segment with smaller indexes would save too little. */
+    private static final int ROLLED_INDEX_BYTES_MIN = 8 * 1024;
+
+    private static final int ROLLS_AT_ONCE_MAX = 64;
+
+    private record Active(Log log, long indexBytes) {}
+
+    private final MappingCache cache;
+    private final long segmentBytesMax;
+    private final Path directory;
+    private boolean hasWarned;
+    private volatile long segmentBytes;
+    private volatile long earlyRolls;
+
+    public StoreMemory(MappingCache cache, long segmentBytesMax, Path directory) {
+        this.cache = cache;
+        this.segmentBytesMax = segmentBytesMax;
+        this.directory = directory;
+    }
+
+    /** Measures all open logs, and returns the number of work items. */
+    int run(List<Log> logs, long nowMs) {
+        long indexBytes = 0;
+        long closedSegments = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            final LogMaintenance log = LogMaintenance.of(logs.get(i));
+            indexBytes += log.activeIndexBytes();
+            closedSegments += log.closedSegmentCount();
+        }
+        segmentBytes = closedSegments * SEGMENT_BYTES;
+        cache.enlargeSegments(segmentBytes > segmentBytesMax);
+        if (segmentBytes > segmentBytesMax && !hasWarned) {
+            hasWarned = true;
+            System.getLogger(LogStore.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "too many segments for the memory limit, so new ones are larger than configured: directory="
+                                    + directory + ", segments=" + closedSegments + ", limitBytes=" + segmentBytesMax
+                                    + "; raise the segment size, or segmentMemoryBytes (a broker's memory.bytes)");
+        }
+        final long excess = cache.memory().measuredActive(indexBytes);
+        return excess > 0 ? rollLargest(logs, excess, nowMs) : 0;
+    }
+
+    private int rollLargest(List<Log> logs, long excessBytes, long nowMs) {
+        final List<Active> largest = logs.stream()
+                .filter(log -> !log.isFailed())
+                .map(log -> new Active(log, LogMaintenance.of(log).activeIndexBytes()))
+                .filter(active -> active.indexBytes >= ROLLED_INDEX_BYTES_MIN)
+                .sorted(Comparator.comparingLong(Active::indexBytes).reversed())
+                .limit(ROLLS_AT_ONCE_MAX)
+                .toList();
+        int work = 0;
+        long left = excessBytes;
+        for (int i = 0; i < largest.size() && left > 0; i++) {
+            final Active active = largest.get(i);
+            left -= active.indexBytes;
+            // Otherwise its owner has probably been asked already.
+            if (!active.log.hasOwnerWork()) {
+                earlyRolls = earlyRolls + 1;
+                work += roll(active.log, nowMs);
+            }
+        }
+        return work;
+    }
+
+    private static int roll(Log log, long nowMs) {
+        try {
+            return LogMaintenance.of(log).rollIfDue(true, nowMs);
+        } catch (final StorageException | IllegalStateException e) {
+            // The log failed or was closed, which its next use reports.
+            return 0;
+        }
+    }
+
+    /** Thread-safe. */
+    public LogStoreMemory use(long cleanerBytes) {
+        return new LogStoreMemory(cache.indexBytes(), earlyRolls, segmentBytes, cache.enlargedSegments(), cleanerBytes);
+    }
+}
