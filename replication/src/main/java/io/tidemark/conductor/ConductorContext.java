@@ -58,10 +58,21 @@ public record ConductorContext(
             Duration leaveTimeout,
             TopicDefaults topicDefaults,
             boolean isDeletionAllowed,
-            boolean outlivesSessions) {
+            boolean outlivesSessions,
+            long partitionMemoryBytes) {
         BrokerProfile profile(int port, int lanes, @Nullable Endpoint kafka) {
             return new BrokerProfile(
-                    brokerId, host, port, lanes, rack, storageId, dataDirectory, sessionTtl, outlivesSessions, kafka);
+                    brokerId,
+                    host,
+                    port,
+                    lanes,
+                    rack,
+                    storageId,
+                    dataDirectory,
+                    sessionTtl,
+                    outlivesSessions,
+                    kafka,
+                    partitionMemoryBytes);
         }
     }
 }

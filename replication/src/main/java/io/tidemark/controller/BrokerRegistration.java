@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param kafka the address for Kafka clients, or null if the broker has none
  * @param copiedAt the first incarnation after the directory was last restored from a copy, which may lack the latest
  *     writes, fsynced or not; 0 if it never was
+ * @param partitionMemoryBytes the heap that the broker has for {@link PartitionMemory}, or 0 if it states no limit
  */
 public record BrokerRegistration(
         int broker,
@@ -31,7 +32,8 @@ public record BrokerRegistration(
         Status status,
         int schemaVersion,
         @Nullable Endpoint kafka,
-        long copiedAt) {
+        long copiedAt,
+        long partitionMemoryBytes) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -54,6 +56,38 @@ public record BrokerRegistration(
             throw new IllegalArgumentException("invalid broker registration: broker=" + broker + ", lanes=" + lanes
                     + "; a broker has 1 to " + PartitionLanes.LANES_MAX);
         }
+    }
+
+    /** Creates the registration of a broker that states no memory limit. */
+    public BrokerRegistration(
+            int broker,
+            long incarnation,
+            long intactSince,
+            long storedSince,
+            String host,
+            int port,
+            int lanes,
+            String rack,
+            String storageId,
+            Status status,
+            int schemaVersion,
+            @Nullable Endpoint kafka,
+            long copiedAt) {
+        this(
+                broker,
+                incarnation,
+                intactSince,
+                storedSince,
+                host,
+                port,
+                lanes,
+                rack,
+                storageId,
+                status,
+                schemaVersion,
+                kafka,
+                copiedAt,
+                0);
     }
 
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
@@ -79,7 +113,8 @@ public record BrokerRegistration(
                 Status.LEAVING,
                 schemaVersion,
                 kafka,
-                copiedAt);
+                copiedAt,
+                partitionMemoryBytes);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

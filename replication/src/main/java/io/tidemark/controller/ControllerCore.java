@@ -120,7 +120,8 @@ public final class ControllerCore {
         if (resigned) {
             return;
         }
-        Optional<String> rejection = GroupsTopicPolicy.rejection(request, topics);
+        Optional<String> rejection =
+                GroupsTopicPolicy.rejection(request, topics).or(() -> topics.memoryRejection(request, brokers));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (request instanceof CreateGroupsTopic create) {

@@ -1,5 +1,6 @@
 package io.tidemark.controller;
 
+import java.util.stream.IntStream;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -97,7 +98,7 @@ final class TopicRequestHandler {
         List<List<Integer>> assignment = request.assignment().isEmpty()
                 ? place(request.placement(), 0, topic.partitions(), topic.replicationFactor(), running)
                 : request.assignment();
-        begin(requestId, topic, 0, assignment, brokers);
+        beginIfItFits(requestId, topic, 0, assignment, brokers);
     }
 
     private static AdminResult lacksBrokers(String message) {
@@ -156,7 +157,75 @@ final class TopicRequestHandler {
         List<List<Integer>> assignment = request.assignment().isEmpty()
                 ? place(request.placement(), first, topic.partitions() - first, replicas, running)
                 : request.assignment();
-        begin(requestId, topic, first, assignment, brokers);
+        beginIfItFits(requestId, topic, first, assignment, brokers);
+    }
+
+    private void beginIfItFits(
+            long requestId,
+            TopicState topic,
+            int firstPartition,
+            List<List<Integer>> assignment,
+            Map<Integer, BrokerRegistration> brokers) {
+        PartitionMemory memory = memoryInUse();
+        memory.add(firstPartition == 0, assignment.size());
+        assignment.forEach(replicas -> replicas.forEach(memory::addReplica));
+        Optional<String> rejection = memory.rejection(brokers.values());
+        if (rejection.isPresent()) {
+            out.reply(requestId, new AdminResult.Rejected(rejection.get()));
+        } else {
+            begin(requestId, topic, firstPartition, assignment, brokers);
+        }
+    }
+
+    /** Rejects a reassignment whose new replicas do not fit. Moving replicas off a full broker is always allowed. */
+    Optional<String> memoryRejection(ControllerRequest request, Map<Integer, BrokerRegistration> brokers) {
+        if (!(request instanceof PartitionChanges changes) || changes.kind() != PartitionChanges.Kind.REASSIGN) {
+            return Optional.empty();
+        }
+        PartitionMemory memory = memoryInUse();
+        Map<Integer, BrokerRegistration> receivers = new TreeMap<>();
+        for (PartitionChanges.Target target : changes.targets()) {
+            for (PartitionState state : statesOf(target)) {
+                for (int broker : target.brokers()) {
+                    BrokerRegistration receiver = brokers.get(broker);
+                    if (receiver != null && !state.isReplica(broker)) {
+                        memory.addReplica(broker);
+                        receivers.put(broker, receiver);
+                    }
+                }
+            }
+        }
+        return memory.rejection(receivers.values());
+    }
+
+    private List<PartitionState> statesOf(PartitionChanges.Target target) {
+        TopicState topic = topics.get(target.topic());
+        if (topic == null || target.partition() < PartitionChanges.ALL_PARTITIONS) {
+            return List.of();
+        }
+        IntStream numbers = target.partition() == PartitionChanges.ALL_PARTITIONS
+                ? IntStream.range(0, topic.partitions())
+                : IntStream.of(target.partition());
+        return numbers.mapToObj(number -> states.apply(new PartitionId(topic.topicId(), number)))
+                .flatMap(Optional::stream)
+                .map(VersionedState::state)
+                .toList();
+    }
+
+    /** Counts the stored topics and those being stored. */
+    private PartitionMemory memoryInUse() {
+        PartitionMemory memory = new PartitionMemory();
+        for (TopicState topic : topics.values()) {
+            memory.add(true, topic.partitions());
+            for (int i = 0; i < topic.partitions(); i++) {
+                states.apply(new PartitionId(topic.topicId(), i)).ifPresent(known -> memory.addReplicas(known.state()));
+            }
+        }
+        for (TopicChange change : inFlight.values()) {
+            memory.add(change.isNew(), change.partitions().size());
+            change.partitions().forEach(memory::addReplicas);
+        }
+        return memory;
     }
 
     /** Starts removing partitions from the growth scope, unless the topic is busy. Returns true once they are out. */

@@ -53,6 +53,9 @@ public final class MetadataJson {
             json.writeStringField("storageId", registration.storageId());
             json.writeStringField("status", registration.status().name());
             json.writeNumberField("schemaVersion", registration.schemaVersion());
+            if (registration.partitionMemoryBytes() > 0) {
+                json.writeNumberField("partitionMemoryBytes", registration.partitionMemoryBytes());
+            }
             Endpoint kafka = registration.kafka();
             if (kafka != null) {
                 json.writeStringField("kafkaHost", kafka.host());
@@ -76,7 +79,8 @@ public final class MetadataJson {
                 fields.constant("status", BrokerRegistration.Status.class),
                 fields.has("schemaVersion") ? fields.intField("schemaVersion") : 0,
                 fields.has("kafkaPort") ? new Endpoint(fields.text("kafkaHost"), fields.intField("kafkaPort")) : null,
-                fields.has("copiedAt") ? fields.longField("copiedAt") : 0));
+                fields.has("copiedAt") ? fields.longField("copiedAt") : 0,
+                fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0));
     }
 
     public static byte[] encode(TopicState topic) {

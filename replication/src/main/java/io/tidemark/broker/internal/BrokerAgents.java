@@ -1,6 +1,5 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.partition.ProducerMemory;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.ControllerConfig;
@@ -11,6 +10,7 @@ import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.conductor.MaintenanceAgent;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.KafkaTopicSettings;
+import io.tidemark.controller.PartitionMemory;
 import io.tidemark.controller.TopicConfig;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
@@ -23,6 +23,7 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
 import io.tidemark.partition.LagLimit;
+import io.tidemark.partition.ProducerMemory;
 import io.tidemark.pipeline.ConnectionHandoff;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneConfig;
@@ -83,7 +84,12 @@ public final class BrokerAgents {
         ProducerMemory producers = new ProducerMemory(producerBytes, config.lanes());
         memory.add(MemoryShare.PRODUCERS, producerBytes, producers::usedBytes, producers::evictions);
         maintenance = new MaintenanceAgent(
-                threadName(config, "maintenance"), config.brokerId(), store, logConfig(config), producers, seams.nanoClock());
+                threadName(config, "maintenance"),
+                config.brokerId(),
+                store,
+                logConfig(config),
+                producers,
+                seams.nanoClock());
         ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
         conductor = new ConductorAgent(new ConductorContext(
                 threadName(config, "conductor"),
@@ -98,7 +104,8 @@ public final class BrokerAgents {
                         config.closeTimeout().dividedBy(2),
                         topicDefaults(config),
                         config.deleteTopicEnable(),
-                        isContinuing),
+                        isContinuing,
+                        MemoryShare.PARTITIONS.of(config.memoryBytes())),
                 this.coordination,
                 seams.transports(),
                 maintenance,
@@ -151,9 +158,26 @@ public final class BrokerAgents {
 
     private void reportMemory(BrokerConfig config) {
         long total = config.memoryBytes();
-        memory.add(MemoryShare.INDEXES, MemoryShare.INDEXES.of(total), () -> store.memory().indexBytes(), () -> store.memory().earlyRolls());
-        memory.add(MemoryShare.SEGMENTS, MemoryShare.SEGMENTS.of(total), () -> store.memory().segmentBytes(), () -> store.memory().enlargedSegments());
-        memory.add(MemoryShare.CLEANER, config.cleanerMemoryBytes(), () -> store.memory().cleanerBytes(), () -> 0);
+        memory.add(
+                MemoryShare.INDEXES,
+                MemoryShare.INDEXES.of(total),
+                () -> store.memory().indexBytes(),
+                () -> store.memory().earlyRolls());
+        memory.add(
+                MemoryShare.SEGMENTS,
+                MemoryShare.SEGMENTS.of(total),
+                () -> store.memory().segmentBytes(),
+                () -> store.memory().enlargedSegments());
+        memory.add(
+                MemoryShare.PARTITIONS,
+                MemoryShare.PARTITIONS.of(total),
+                () -> PartitionMemory.usedBytes(conductor.image(), config.brokerId()),
+                () -> 0);
+        memory.add(
+                MemoryShare.CLEANER,
+                config.cleanerMemoryBytes(),
+                () -> store.memory().cleanerBytes(),
+                () -> 0);
     }
 
     /**

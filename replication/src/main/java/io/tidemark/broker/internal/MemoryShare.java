@@ -3,19 +3,20 @@ package io.tidemark.broker.internal;
 /** The parts of {@code memory.bytes}. Each covers heap and direct memory together. */
 public enum MemoryShare {
     /** Partly received requests of clients. */
-    REQUESTS(12),
+    REQUESTS(10),
     /** The same for other brokers, which therefore never wait for clients. */
-    BROKER_REQUESTS(3),
+    BROKER_REQUESTS(2),
     /** Requests that wait for a reply, and replies that wait for the socket. */
-    REPLIES(12),
-    CONNECTIONS(6),
-    PARTITIONS(6),
+    REPLIES(10),
+    CONNECTIONS(5),
+    /** The metadata of the cluster, and the replicas on this broker. */
+    PARTITIONS(18),
     /** The last batches of each idempotent producer in each partition. */
-    PRODUCERS(4),
+    PRODUCERS(3),
     GROUPS(8),
     /** The key map of compaction. */
-    CLEANER(6),
-    INDEXES(5),
+    CLEANER(3),
+    INDEXES(3),
     /** Closed segments, without their indexes. */
     SEGMENTS(2);
 

@@ -26,7 +26,8 @@ public record BrokerProfile(
         Path dataDirectory,
         Duration sessionTtl,
         boolean outlivesSessions,
-        @Nullable Endpoint kafka) {
+        @Nullable Endpoint kafka,
+        long partitionMemoryBytes) {
     BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,
@@ -41,6 +42,7 @@ public record BrokerProfile(
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 kafka,
-                kept.copiedAt());
+                kept.copiedAt(),
+                partitionMemoryBytes);
     }
 }

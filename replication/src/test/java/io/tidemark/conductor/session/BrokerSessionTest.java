@@ -439,7 +439,8 @@ class BrokerSessionTest {
                             Path.of("data"),
                             VirtualCluster.TTL,
                             outlivesSessions,
-                            null),
+                            null,
+                            0),
                     cluster.random(),
                     this);
             BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {

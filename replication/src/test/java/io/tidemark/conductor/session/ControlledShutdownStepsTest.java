@@ -201,7 +201,17 @@ class ControlledShutdownStepsTest {
                     calls,
                     new FakeDirectory(),
                     new BrokerProfile(
-                            1, "10.0.0.1", 7001, 1, "", "storage-1", Path.of("data"), VirtualCluster.TTL, false, null),
+                            1,
+                            "10.0.0.1",
+                            7001,
+                            1,
+                            "",
+                            "storage-1",
+                            Path.of("data"),
+                            VirtualCluster.TTL,
+                            false,
+                            null,
+                            0),
                     cluster.random(),
                     this);
             shutdown = new ControlledShutdown(1, LIMIT.toNanos(), view, session, calls, this);
