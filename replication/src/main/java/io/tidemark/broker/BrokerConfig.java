@@ -219,6 +219,14 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.HTTP_LISTEN.get(values.byName);
     }
 
+    /** Returns the default of {@link #memoryBytes} divided among so many brokers in this JVM, but at least 16 MiB. */
+    public static long memoryBytesForOneOf(int brokers) {
+        if (brokers < 1) {
+            throw new IllegalArgumentException("invalid number of brokers: brokers=" + brokers + "; choose 1 or more");
+        }
+        return Math.max(MemoryDefaults.MEMORY_BYTES_MIN, MemoryDefaults.memoryBytes() / brokers);
+    }
+
     /** Returns the heap and direct memory that the broker's budgets share. */
     public long memoryBytes() {
         return BrokerSetting.MEMORY_BYTES.get(values.byName);
@@ -557,8 +565,9 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default one
-         * per 64 KiB of heap, and at most a quarter of the limit on open files. Key: {@code max.connections}.
+         * Sets the limit on client connections, excluding brokers and embedded clients. 1 or more; by default a
+         * share of {@link #memoryBytes}, and at most a quarter of the limit on open files. Key:
+         * {@code max.connections}.
          */
         public Builder connectionsMax(int value) {
             return set(BrokerSetting.CONNECTIONS_MAX, value);
@@ -566,7 +575,9 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
         /**
          * Sets the heap and direct memory that the broker's budgets share. The other memory settings take their
-         * defaults from it. At least 16 MiB; default half of the maximum heap. Key: {@code memory.bytes}.
+         * defaults from it. At least 16 MiB; default half of the maximum heap, and at most twice
+         * {@code -XX:MaxDirectMemorySize}. For several brokers in one JVM, see {@link #memoryBytesForOneOf}.
+         * Key: {@code memory.bytes}.
          */
         public Builder memoryBytes(long value) {
             return set(BrokerSetting.MEMORY_BYTES, value);
@@ -605,8 +616,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the heap budget for partly received client requests. 1 MiB or more; by default an eighth of the heap,
-         * and at most 512 MiB. Key: {@code queued.max.request.bytes}.
+         * Sets the heap budget for partly received client requests. 1 MiB or more; by default a share of
+         * {@link #memoryBytes}, and at most 512 MiB. Key: {@code queued.max.request.bytes}.
          */
         public Builder requestMemoryBytes(long value) {
             return set(BrokerSetting.REQUEST_MEMORY_BYTES, value);
@@ -699,8 +710,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Limits the estimated heap use of consumer groups and their offsets. 1 MiB or more; default 64 MiB. Key:
-         * {@code group.memory.bytes}.
+         * Limits the estimated heap use of consumer groups and their offsets. 1 MiB or more; by default a share of
+         * {@link #memoryBytes}. Key: {@code group.memory.bytes}.
          */
         public Builder groupMemoryBytes(long value) {
             return set(BrokerSetting.GROUP_MEMORY_BYTES, value);
@@ -777,8 +788,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the maximum heap for the key map of compaction. 1 KiB to 1 GiB; default a sixteenth of the heap, at most
-         * 128 MiB. Key: {@code cleaner.memory.bytes}.
+         * Sets the maximum heap for the key map of compaction. 1 KiB to 1 GiB; by default a share of
+         * {@link #memoryBytes}, at most 128 MiB. Key: {@code cleaner.memory.bytes}.
          */
         public Builder cleanerMemoryBytes(int value) {
             return set(BrokerSetting.CLEANER_MEMORY_BYTES, value);

@@ -83,6 +83,9 @@ final class BrokerLifecycle {
      */
     int start(Optional<Coordination> shared) {
         requireJvmFlags();
+        MemoryDefaults.warning(config)
+                .ifPresent(details ->
+                        LOG.warn("broker {} can run out of memory under load: {}", config.brokerId(), details));
         checkStart();
         ProtocolListenerProvider kafkaProvider = config.kafkaPort() < 0 ? null : findKafkaModule();
         openSecurity();
@@ -103,6 +106,7 @@ final class BrokerLifecycle {
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
         BrokerAgents created = new BrokerAgents(config, opened, coordination, seams, monitor);
         agents = created;
+        created.memory().addInbound(limits, MemoryDefaults.BYTES_PER_CONNECTION);
         metrics = new BrokerMetrics(config, created, nanoClock);
         startMaintenance(created);
         ConductorAgent conductor = created.conductor();

@@ -2,22 +2,52 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.transport.NettyTransport;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Derives the defaults of the memory settings from {@code memory.bytes}. */
 final class MemoryDefaults {
     static final long MEMORY_BYTES_MIN = 16L << 20;
 
-    private static final long BYTES_PER_CONNECTION = 4 * 1024;
+    static final long BYTES_PER_CONNECTION = 4 * 1024;
     private static final long REQUEST_BYTES_MAX = 512L << 20;
     private static final long CLEANER_BYTES_MAX = 128L << 20;
 
     private MemoryDefaults() {}
 
     static long memoryBytes() {
-        return Math.max(MEMORY_BYTES_MIN, Runtime.getRuntime().maxMemory() / 2);
+        return memoryBytes(Runtime.getRuntime().maxMemory(), NettyTransport.directMemoryMax());
+    }
+
+    /** Only requests and replies use direct memory, each at most a quarter of its limit. */
+    static long memoryBytes(long heapBytes, long directBytes) {
+        return Math.max(MEMORY_BYTES_MIN, 2 * Math.min(heapBytes / 4, directBytes));
+    }
+
+    /** Returns a warning if the budgets, with those that are set separately, do not fit the JVM. */
+    static Optional<String> warning(BrokerConfig config) {
+        return warning(config, Runtime.getRuntime().maxMemory(), NettyTransport.directMemoryMax());
+    }
+
+    static Optional<String> warning(BrokerConfig config, long heapBytes, long directBytes) {
+        long memoryBytes = config.memoryBytes();
+        // A double, because a setting may be Long.MAX_VALUE.
+        double total = (double) memoryBytes
+                + ((double) config.connectionsMax() - connectionsMax(memoryBytes)) * BYTES_PER_CONNECTION
+                + (config.requestMemoryBytes() - requestBytes(memoryBytes))
+                + (config.groupMemoryBytes() - groupBytes(memoryBytes))
+                + (config.cleanerMemoryBytes() - cleanerBytes(memoryBytes));
+        if (total <= heapBytes && config.requestMemoryBytes() <= directBytes / 2) {
+            return Optional.empty();
+        }
+        return Optional.of("memory.bytes=" + memoryBytes + ", max.connections=" + config.connectionsMax()
+                + ", queued.max.request.bytes=" + config.requestMemoryBytes() + ", group.memory.bytes="
+                + config.groupMemoryBytes() + ", cleaner.memory.bytes=" + config.cleanerMemoryBytes() + ", heapBytes="
+                + heapBytes + ", directBytes=" + directBytes
+                + "; lower these settings, or raise -Xmx and -XX:MaxDirectMemorySize");
     }
 
     /** Also leaves descriptors for logs and the host. */
@@ -26,8 +56,10 @@ final class MemoryDefaults {
         return (int) Math.min(Integer.MAX_VALUE, Math.min(byMemory, SystemFileSystem.openFilesMax() / 4));
     }
 
+    /** Requests from the Kafka port wait in direct memory. */
     static long requestBytes(long memoryBytes) {
-        return Math.min(REQUEST_BYTES_MAX, MemoryShare.REQUESTS.of(memoryBytes));
+        long byDirectMemory = Math.max(1 << 20, NettyTransport.directMemoryMax() / 4);
+        return Math.min(Math.min(REQUEST_BYTES_MAX, byDirectMemory), MemoryShare.REQUESTS.of(memoryBytes));
     }
 
     static long groupBytes(long memoryBytes) {

@@ -1,6 +1,7 @@
 package io.tidemark.junit;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.coordination.local.LocalStore;
@@ -71,6 +72,7 @@ public final class TidemarkCluster
         ports = builder.onePerBroker("ports", builder.ports);
         kafkaPorts = builder.onePerBroker("kafkaPorts", builder.kafkaPorts);
         settings = new HashMap<>(builder.settings);
+        settings.putIfAbsent("memory.bytes", Long.toString(BrokerConfig.memoryBytesForOneOf(ports.length)));
         topics = List.copyOf(builder.topics);
     }
 

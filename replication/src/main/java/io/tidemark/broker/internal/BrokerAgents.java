@@ -93,19 +93,7 @@ public final class BrokerAgents {
         ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
         conductor = new ConductorAgent(new ConductorContext(
                 threadName(config, "conductor"),
-                new ConductorContext.Identity(
-                        config.brokerId(),
-                        config.advertisedHost(),
-                        config.rack(),
-                        store.life().identity().directoryId().toString(),
-                        config.dataDirectory(),
-                        config.sessionTtl(),
-                        // The other half is reserved for closing the session.
-                        config.closeTimeout().dividedBy(2),
-                        topicDefaults(config),
-                        config.deleteTopicEnable(),
-                        isContinuing,
-                        MemoryShare.PARTITIONS.of(config.memoryBytes())),
+                identity(config, isContinuing),
                 this.coordination,
                 seams.transports(),
                 maintenance,
@@ -154,6 +142,22 @@ public final class BrokerAgents {
             lanes.forEach(lane -> lane.proxy().logCorrupt(log, corruption));
             return false;
         });
+    }
+
+    private ConductorContext.Identity identity(BrokerConfig config, boolean isContinuing) {
+ return new ConductorContext.Identity(
+                        config.brokerId(),
+                        config.advertisedHost(),
+                        config.rack(),
+                        store.life().identity().directoryId().toString(),
+                        config.dataDirectory(),
+                        config.sessionTtl(),
+                        // The other half is reserved for closing the session.
+                        config.closeTimeout().dividedBy(2),
+                        topicDefaults(config),
+                        config.deleteTopicEnable(),
+                        isContinuing,
+                        MemoryShare.PARTITIONS.of(config.memoryBytes()));
     }
 
     private void reportMemory(BrokerConfig config) {

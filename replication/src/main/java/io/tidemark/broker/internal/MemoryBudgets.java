@@ -1,5 +1,9 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.transport.RequestMemory;
+import io.tidemark.transport.ReplyMemory;
+import io.tidemark.transport.ConnectionQuota;
+import io.tidemark.transport.InboundLimits;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import java.util.List;
@@ -16,6 +20,18 @@ public final class MemoryBudgets {
     /** Adds a budget, or a part of one: the values of one share are summed. */
     public void add(MemoryShare share, long limitBytes, LongSupplier usedBytes, LongSupplier rejections) {
         budgets.add(new Budget(share.name().toLowerCase(Locale.ROOT), limitBytes, usedBytes, rejections));
+    }
+
+    /** Adds the budgets of connections, requests and replies. */
+    public void addInbound(InboundLimits limits, long bytesPerConnection) {
+        ConnectionQuota clients = limits.clients();
+        add(MemoryShare.CONNECTIONS, clients.max() * bytesPerConnection, () -> clients.count() * bytesPerConnection, clients::rejections);
+        RequestMemory requests = limits.clientMemory();
+        add(MemoryShare.REQUESTS, requests.limitBytes(), requests::usedBytes, requests::delays);
+        RequestMemory ofBrokers = limits.brokerMemory();
+        add(MemoryShare.BROKER_REQUESTS, ofBrokers.limitBytes(), ofBrokers::usedBytes, ofBrokers::delays);
+        ReplyMemory replies = limits.replyMemory();
+        add(MemoryShare.REPLIES, replies.limitBytes(), replies::usedBytes, replies::rejections);
     }
 
     void addTo(SnapshotBuilder snapshot) {

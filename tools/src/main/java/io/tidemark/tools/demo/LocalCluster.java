@@ -67,6 +67,7 @@ final class LocalCluster implements Cluster {
                         .coordination("local:")
                         .host("127.0.0.1")
                         .port(port)
+                        .memoryBytes(BrokerConfig.memoryBytesForOneOf(ports.size()))
                         .security(SecurityConfig.from(settings))
                         .build(),
                 coordination);
