@@ -1,6 +1,5 @@
 package io.tidemark.controller;
 
-import java.util.stream.IntStream;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,7 @@ final class TopicRequestHandler {
     private final Map<UUID, TopicState> topicsById = new HashMap<>();
     private final Map<Long, TopicState> deletions = new HashMap<>();
     /** Topics deleted in this term. Late updates for them are ignored. */
-    private final Set<UUID> deleted = new HashSet<>();
+    private final DeletedTopics deleted = new DeletedTopics();
     /** Changes that no client asked for have negative ids. */
     private long lastOwnRequestId;
 

@@ -2,12 +2,12 @@ package io.tidemark.conductor.cluster;
 
 import io.tidemark.controller.BrokerRegistration;
 import io.tidemark.controller.ClusterImage;
+import io.tidemark.controller.DeletedTopics;
 import io.tidemark.controller.TopicState;
 import io.tidemark.controller.VersionedState;
 import io.tidemark.partition.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,9 +30,7 @@ public final class ClusterView {
     private final Map<PartitionId, VersionedRecord> records = new LinkedHashMap<>();
     private final Map<PartitionId, VersionedRecord> unpublished = new LinkedHashMap<>();
     private final Set<UUID> unpublishedTopics = new LinkedHashSet<>();
-    /** Deleted topics, kept so that a late update cannot restore them. */
-    private final Set<UUID> deleted = new LinkedHashSet<>();
-
+    private final DeletedTopics deleted = new DeletedTopics();
     private final Set<UUID> unpublishedDeletions = new LinkedHashSet<>();
     private Map<Integer, KnownBroker> brokers = new TreeMap<>();
     private boolean isDirty;
@@ -149,7 +147,7 @@ public final class ClusterView {
     }
 
     Set<UUID> deleted() {
-        return Collections.unmodifiableSet(deleted);
+        return deleted.all();
     }
 
     @Nullable

@@ -15,6 +15,7 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -35,6 +36,11 @@ final class TopicRemoval {
 
     static final long EXPIRY_INTERVAL_NS = TimeUnit.HOURS.toNanos(1);
 
+    /** An expiry pass also follows so many deletions, which keeps the number of tombstones near its limit. */
+    private static final int DELETIONS_PER_EXPIRY = 256;
+
+    private record Stored(Entry entry, Tombstone tombstone) {}
+
     /** Receives the result. A failed deletion has changed nothing. */
     interface Outcome {
         void deleted();
@@ -46,6 +52,7 @@ final class TopicRemoval {
     private final CoordinationCalls calls;
     private final Leadership leadership;
     private final TopicStorage.Term term;
+    private int deletions;
 
     TopicRemoval(Coordination coordination, CoordinationCalls calls, Leadership leadership, TopicStorage.Term term) {
         this.coordination = coordination;
@@ -73,6 +80,9 @@ final class TopicRemoval {
                     if (isMarked && own.isEmpty()) {
                         outcome.deleted();
                         removePartitions(topic, 0);
+                        if (++deletions % DELETIONS_PER_EXPIRY == 0) {
+                            expireTombstones(nowMs);
+                        }
                         return;
                     }
                     Txn.Builder txn = Txn.builder();
@@ -145,27 +155,34 @@ final class TopicRemoval {
         calls.then(
                 coordination.list(MetadataKeys.TOMBSTONES, ReadMode.LINEARIZABLE),
                 listing -> {
-                    for (Entry entry : listing.entries()) {
-                        if (!term.isOver()) {
-                            expire(entry, nowMs);
+                    List<Stored> oldestFirst = decode(listing.entries());
+                    int excess = oldestFirst.size() - Tombstone.KEPT_MAX;
+                    for (int i = 0; i < oldestFirst.size() && !term.isOver(); i++) {
+                        Stored stored = oldestFirst.get(i);
+                        if (i < excess || nowMs - stored.tombstone.deletedAtMs() > TOMBSTONE_KEPT_MS) {
+                            expire(stored.entry, stored.tombstone);
                         }
                     }
                 },
                 term::attemptFailed);
     }
 
-    private void expire(Entry entry, long nowMs) {
-        Tombstone tombstone;
-        try {
-            tombstone = MetadataJson.decodeTombstone(entry.key().path(), entry.value());
-        } catch (MetadataFormatException unreadable) {
-            // Keep it: the key alone marks the topic as deleted.
-            term.attemptFailed(unreadable);
-            return;
+    private List<Stored> decode(List<Entry> entries) {
+        List<Stored> all = new ArrayList<>();
+        for (Entry entry : entries) {
+            try {
+                all.add(new Stored(
+                        entry, MetadataJson.decodeTombstone(entry.key().path(), entry.value())));
+            } catch (MetadataFormatException unreadable) {
+                // Keep it: the key alone marks the topic as deleted.
+                term.attemptFailed(unreadable);
+            }
         }
-        if (nowMs - tombstone.deletedAtMs() <= TOMBSTONE_KEPT_MS) {
-            return;
-        }
+        all.sort(Comparator.comparingLong(stored -> stored.tombstone.deletedAtMs()));
+        return all;
+    }
+
+    private void expire(Entry entry, Tombstone tombstone) {
         Key nameKey = MetadataKeys.topic(tombstone.name());
         readAll(
                 List.of(nameKey),

@@ -212,7 +212,7 @@ class TopicRemovalTest {
 
     // Tombstones and free-name markers expire.
     @Test
-    void shouldForgetDeletionsAfterDays() {
+    void shouldForgetDeletionsAfterDaysOrAboveTheLimit() {
         UUID old = new UUID(7, 8);
         try (VirtualCluster cluster = new VirtualCluster()) {
             Coordination client = cluster.client("controller");
@@ -234,6 +234,17 @@ class TopicRemovalTest {
 
             assertTrue(cluster.entry(MetadataKeys.tombstone(old)).isEmpty());
             assertTrue(cluster.entry(MetadataKeys.topic("t")).isEmpty());
+
+            for (int i = 0; i <= Tombstone.KEPT_MAX; i++) {
+                UUID id = new UUID(9, i);
+                cluster.put(MetadataKeys.tombstone(id), text(MetadataJson.encode(new Tombstone(id, "t", 9_000 - i))));
+            }
+            removal.expireTombstones(9_000);
+
+            assertTrue(cluster.entry(MetadataKeys.tombstone(new UUID(9, Tombstone.KEPT_MAX)))
+                    .isEmpty());
+            assertTrue(cluster.entry(MetadataKeys.tombstone(new UUID(9, Tombstone.KEPT_MAX - 1)))
+                    .isPresent());
         }
     }
 
