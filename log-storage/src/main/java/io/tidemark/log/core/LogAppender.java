@@ -375,10 +375,11 @@ public final class LogAppender {
 
     /** A batch above the segment size gets a segment of its own. */
     private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
+        final int segmentBytes = state.files().cache().segmentBytes(state.config().segmentBytes(), state.view());
         return new SegmentWriter(
                 segment,
                 new SegmentWriter.Settings(
-                        Math.max(state.config().segmentBytes(), firstBatchBytes),
+                        Math.max(segmentBytes, firstBatchBytes),
                         state.config().indexIntervalBytes(),
                         LogConfig.EXTENT_BYTES_MIN,
                         state.config().extentBytes(),
