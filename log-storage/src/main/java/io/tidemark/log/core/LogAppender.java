@@ -375,7 +375,8 @@ public final class LogAppender {
 
     /** A batch above the segment size gets a segment of its own. */
     private SegmentWriter writerOf(Segment segment, int firstBatchBytes) throws IOException {
-        final int segmentBytes = state.files().cache().segmentBytes(state.config().segmentBytes(), state.view());
+        final int segmentBytes =
+                state.files().cache().segmentBytes(state.config().segmentBytes(), state.view());
         return new SegmentWriter(
                 segment,
                 new SegmentWriter.Settings(
