@@ -119,8 +119,7 @@ public final class LogStore implements AutoCloseable {
                 new StoreRetention(storeMetadata.offsets(), config, listeners.sizeLimit(), clock.nowMs()),
                 storeMetadata,
                 removal,
-                scrubber,
-                memory);
+                scrubber);
     }
 
     /**
@@ -632,7 +631,7 @@ public final class LogStore implements AutoCloseable {
     public int maintain() {
         synchronized (maintenanceLock) {
             clock.observe();
-            return closed ? 0 : maintenance.run(logs, clock.nowMs()) + cleaner.run(logs.all(), clock.nowMs());
+            return closed ? 0 : maintenance.run(logs, memory, clock.nowMs()) + cleaner.run(logs.all(), clock.nowMs());
         }
     }
 

@@ -20,7 +20,6 @@ public final class StoreMaintenance {
     private final StoreMetadata storeMetadata;
     private final LogRemoval removal;
     private final StoreScrubber scrubber;
-    private final StoreMemory memory;
     private final ChangedLogs changed = new ChangedLogs();
     private final Path directory;
     private long nextWarningMs = Long.MIN_VALUE;
@@ -31,8 +30,7 @@ public final class StoreMaintenance {
             StoreRetention retention,
             StoreMetadata storeMetadata,
             LogRemoval removal,
-            StoreScrubber scrubber,
-            StoreMemory memory) {
+            StoreScrubber scrubber) {
         this.context = context;
 
         this.writers = writers;
@@ -40,12 +38,11 @@ public final class StoreMaintenance {
         this.storeMetadata = storeMetadata;
         this.removal = removal;
         this.scrubber = scrubber;
-        this.memory = memory;
         this.directory = storeMetadata.directory();
     }
 
     /** Runs a cycle. A log whose disk fails is failed, the others continue. */
-    public int run(OpenLogs open, long nowMs) {
+    public int run(OpenLogs open, StoreMemory memory, long nowMs) {
         final List<Log> all = open.all();
         final List<Log> logs = changed.select(all, nowMs);
         final boolean checksAll = logs.size() == all.size();

@@ -1,5 +1,6 @@
 package io.tidemark.log.store;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreMemory;
@@ -27,9 +28,9 @@ public final class StoreMemory {
     private final MappingCache cache;
     private final long segmentBytesMax;
     private final Path directory;
+    private final AtomicLong earlyRolls = new AtomicLong();
     private boolean hasWarned;
     private volatile long segmentBytes;
-    private volatile long earlyRolls;
 
     public StoreMemory(MappingCache cache, long segmentBytesMax, Path directory) {
         this.cache = cache;
@@ -76,7 +77,7 @@ public final class StoreMemory {
             left -= active.indexBytes;
             // Otherwise its owner has probably been asked already.
             if (!active.log.hasOwnerWork()) {
-                earlyRolls = earlyRolls + 1;
+                earlyRolls.incrementAndGet();
                 work += roll(active.log, nowMs);
             }
         }
@@ -94,6 +95,6 @@ public final class StoreMemory {
 
     /** Thread-safe. */
     public LogStoreMemory use(long cleanerBytes) {
-        return new LogStoreMemory(cache.indexBytes(), earlyRolls, segmentBytes, cache.enlargedSegments(), cleanerBytes);
+        return new LogStoreMemory(cache.indexBytes(), earlyRolls.get(), segmentBytes, cache.enlargedSegments(), cleanerBytes);
     }
 }
