@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.group.GroupMemory;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.ControllerConfig;
@@ -55,6 +56,7 @@ public final class BrokerAgents {
     private final CountedCoordination coordination;
     private final MaintenanceAgent maintenance;
     private final ConductorAgent conductor;
+    private final GroupSettings groups;
     private final List<LaneAgent> lanes = new ArrayList<>();
 
     /** The dependencies and limits that the simulator replaces. */
@@ -108,6 +110,7 @@ public final class BrokerAgents {
             conductor.checkLiveness(nowNs);
             this.coordination.renewWatches(nowNs);
         });
+        groups = new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes());
         ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
@@ -131,7 +134,7 @@ public final class BrokerAgents {
                     handoff,
                     throttle,
                     seams.epochClock(),
-                    new GroupSettings(config.offsetsRetention().toMillis(), config.groupMemoryBytes()),
+                    groups,
                     seams.security())));
         }
         reportMemory(config);
@@ -162,6 +165,7 @@ public final class BrokerAgents {
 
     private void reportMemory(BrokerConfig config) {
         long total = config.memoryBytes();
+        memory.add(MemoryShare.GROUPS, config.groupMemoryBytes(), groups.memory()::usedBytes, groups.memory()::rejections);
         memory.add(
                 MemoryShare.INDEXES,
                 MemoryShare.INDEXES.of(total),
@@ -250,6 +254,10 @@ public final class BrokerAgents {
 
     public MemoryBudgets memory() {
         return memory;
+    }
+
+    GroupMemory groupMemory() {
+        return groups.memory();
     }
 
     /** Returns the maintenance agent, which may block on disk I/O. */
