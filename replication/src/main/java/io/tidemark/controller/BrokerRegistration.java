@@ -58,38 +58,6 @@ public record BrokerRegistration(
         }
     }
 
-    /** Creates the registration of a broker that states no memory limit. */
-    public BrokerRegistration(
-            int broker,
-            long incarnation,
-            long intactSince,
-            long storedSince,
-            String host,
-            int port,
-            int lanes,
-            String rack,
-            String storageId,
-            Status status,
-            int schemaVersion,
-            @Nullable Endpoint kafka,
-            long copiedAt) {
-        this(
-                broker,
-                incarnation,
-                intactSince,
-                storedSince,
-                host,
-                port,
-                lanes,
-                rack,
-                storageId,
-                status,
-                schemaVersion,
-                kafka,
-                copiedAt,
-                0);
-    }
-
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
     public long keptSince(Durability durability) {
         return durability == Durability.FSYNCED ? Math.max(storedSince, copiedAt) : intactSince;

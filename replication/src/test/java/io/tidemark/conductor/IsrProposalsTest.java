@@ -226,6 +226,7 @@ class IsrProposalsTest implements IsrProposals.Events {
                 BrokerRegistration.Status.LEAVING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(

@@ -90,7 +90,7 @@ class ClusterImageTest {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new BrokerRegistration(
-                        1, 1, 1, 1, "h", 0, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION, null, 0));
+                        1, 1, 1, 1, "h", 0, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION, null, 0, 0));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new TopicState("t", new UUID(1, 2), 0, 1, 1, Durability.REPLICATED));

@@ -31,6 +31,7 @@ final class Fixtures {
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
     }
 
@@ -48,6 +49,7 @@ final class Fixtures {
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
     }
 
@@ -65,6 +67,7 @@ final class Fixtures {
                 BrokerRegistration.Status.LEAVING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
     }
 

@@ -104,7 +104,8 @@ final class LogComparisonTest {
                 BrokerRegistration.Status.RUNNING,
                 1,
                 null,
-                copiedAt);
+                copiedAt,
+                0);
     }
 
     private LogComparison compare(PartitionState state, BrokerRegistration... registered) {

@@ -193,8 +193,8 @@ class TopicAlterationTest {
     @Test
     void shouldRejectSettingsThatARunningBrokerDoesNotKnow() {
         ControllerCore core = started(TOPIC);
-        BrokerRegistration old =
-                new BrokerRegistration(4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 0, null, 0);
+        BrokerRegistration old = new BrokerRegistration(
+                4, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, 0, null, 0, 0);
         core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
         AlterTopic compact = set("cleanup.policy", "compact");
         TopicConfig config = new TopicConfig(compact.changes());

@@ -69,6 +69,7 @@ class MetadataJsonTest {
                         BrokerRegistration.Status.LEAVING,
                         Schema.VERSION,
                         null,
+                        0,
                         0))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
@@ -189,6 +190,7 @@ class MetadataJsonTest {
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);

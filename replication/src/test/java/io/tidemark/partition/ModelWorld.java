@@ -223,6 +223,7 @@ final class ModelWorld {
                         BrokerRegistration.Status.RUNNING,
                         Schema.VERSION,
                         null,
+                        0,
                         0));
         nodes.forEach(other -> other.knowsBrokers = false);
     }

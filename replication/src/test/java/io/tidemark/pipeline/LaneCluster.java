@@ -68,6 +68,7 @@ final class LaneCluster implements AutoCloseable {
                         BrokerRegistration.Status.RUNNING,
                         Schema.VERSION,
                         null,
+                        0,
                         0));
             }
         }

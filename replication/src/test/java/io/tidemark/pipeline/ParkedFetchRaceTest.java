@@ -168,6 +168,7 @@ class ParkedFetchRaceTest {
                     BrokerRegistration.Status.RUNNING,
                     Schema.VERSION,
                     null,
+                    0,
                     0);
         }
 

@@ -1,6 +1,5 @@
 package io.tidemark.log.store;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreMemory;
@@ -10,6 +9,7 @@ import io.tidemark.log.segment.MappingCache;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Bounds the heap that grows with a store's data. The largest indexes of active segments are made evictable by rolling
@@ -95,6 +95,7 @@ public final class StoreMemory {
 
     /** Thread-safe. */
     public LogStoreMemory use(long cleanerBytes) {
-        return new LogStoreMemory(cache.indexBytes(), earlyRolls.get(), segmentBytes, cache.enlargedSegments(), cleanerBytes);
+        return new LogStoreMemory(
+                cache.indexBytes(), earlyRolls.get(), segmentBytes, cache.enlargedSegments(), cleanerBytes);
     }
 }

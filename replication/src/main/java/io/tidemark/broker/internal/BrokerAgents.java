@@ -1,6 +1,5 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.group.GroupMemory;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.ControllerConfig;
@@ -17,6 +16,7 @@ import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
+import io.tidemark.group.GroupMemory;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
@@ -148,24 +148,25 @@ public final class BrokerAgents {
     }
 
     private ConductorContext.Identity identity(BrokerConfig config, boolean isContinuing) {
- return new ConductorContext.Identity(
-                        config.brokerId(),
-                        config.advertisedHost(),
-                        config.rack(),
-                        store.life().identity().directoryId().toString(),
-                        config.dataDirectory(),
-                        config.sessionTtl(),
-                        // The other half is reserved for closing the session.
-                        config.closeTimeout().dividedBy(2),
-                        topicDefaults(config),
-                        config.deleteTopicEnable(),
-                        isContinuing,
-                        MemoryShare.PARTITIONS.of(config.memoryBytes()));
+        return new ConductorContext.Identity(
+                config.brokerId(),
+                config.advertisedHost(),
+                config.rack(),
+                store.life().identity().directoryId().toString(),
+                config.dataDirectory(),
+                config.sessionTtl(),
+                // The other half is reserved for closing the session.
+                config.closeTimeout().dividedBy(2),
+                topicDefaults(config),
+                config.deleteTopicEnable(),
+                isContinuing,
+                MemoryShare.PARTITIONS.of(config.memoryBytes()));
     }
 
     private void reportMemory(BrokerConfig config) {
         long total = config.memoryBytes();
-        memory.add(MemoryShare.GROUPS, config.groupMemoryBytes(), groups.memory()::usedBytes, groups.memory()::rejections);
+        memory.add(
+                MemoryShare.GROUPS, config.groupMemoryBytes(), groups.memory()::usedBytes, groups.memory()::rejections);
         memory.add(
                 MemoryShare.INDEXES,
                 MemoryShare.INDEXES.of(total),

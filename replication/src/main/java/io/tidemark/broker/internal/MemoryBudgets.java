@@ -1,11 +1,11 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.transport.RequestMemory;
-import io.tidemark.transport.ReplyMemory;
-import io.tidemark.transport.ConnectionQuota;
-import io.tidemark.transport.InboundLimits;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
+import io.tidemark.transport.ConnectionQuota;
+import io.tidemark.transport.InboundLimits;
+import io.tidemark.transport.ReplyMemory;
+import io.tidemark.transport.RequestMemory;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,7 +25,11 @@ public final class MemoryBudgets {
     /** Adds the budgets of connections, requests and replies. */
     public void addInbound(InboundLimits limits, long bytesPerConnection) {
         ConnectionQuota clients = limits.clients();
-        add(MemoryShare.CONNECTIONS, clients.max() * bytesPerConnection, () -> clients.count() * bytesPerConnection, clients::rejections);
+        add(
+                MemoryShare.CONNECTIONS,
+                clients.max() * bytesPerConnection,
+                () -> clients.count() * bytesPerConnection,
+                clients::rejections);
         RequestMemory requests = limits.clientMemory();
         add(MemoryShare.REQUESTS, requests.limitBytes(), requests::usedBytes, requests::delays);
         RequestMemory ofBrokers = limits.brokerMemory();

@@ -78,6 +78,7 @@ final class ReassignmentPlan {
                 broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
     }
 }

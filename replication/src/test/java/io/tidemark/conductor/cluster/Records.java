@@ -47,6 +47,7 @@ public final class Records {
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0);
     }
 

@@ -163,6 +163,7 @@ class ControllerDriverTest {
                                 BrokerRegistration.Status.RUNNING,
                                 Schema.VERSION,
                                 null,
+                                0,
                                 0)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);

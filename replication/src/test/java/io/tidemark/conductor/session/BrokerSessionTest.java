@@ -121,7 +121,7 @@ class BrokerSessionTest {
         Subject subject = new Subject(1, "storage-1");
         subject.isOtherServing = true;
         BrokerRegistration winner = new BrokerRegistration(
-                1, 1, 1, 1, "10.0.0.9", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING, 1, null, 0);
+                1, 1, 1, 1, "10.0.0.9", 7001, 1, "", "storage-1", BrokerRegistration.Status.RUNNING, 1, null, 0, 0);
         subject.beforeBegin = () ->
                 cluster.put(MetadataKeys.brokerId(1), new String(MetadataJson.encode(winner), StandardCharsets.UTF_8));
 

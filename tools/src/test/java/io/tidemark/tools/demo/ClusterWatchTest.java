@@ -118,6 +118,7 @@ class ClusterWatchTest {
                 BrokerRegistration.Status.RUNNING,
                 Schema.VERSION,
                 null,
+                0,
                 0));
     }
 

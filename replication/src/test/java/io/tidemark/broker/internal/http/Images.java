@@ -33,7 +33,7 @@ final class Images {
             brokers.put(
                     id,
                     new BrokerRegistration(
-                            id, 1, 1, 1, "host", id, 1, MARKUP, "", BrokerRegistration.Status.RUNNING, 1, null, 0));
+                            id, 1, 1, 1, "host", id, 1, MARKUP, "", BrokerRegistration.Status.RUNNING, 1, null, 0, 0));
         }
         ClusterImage.Builder image = ClusterImage.empty("cluster").toBuilder()
                 .brokers(brokers)
