@@ -186,7 +186,8 @@ final class NettyConnection implements RawConnection, FrameSink {
     }
 
     private void updateAutoRead() {
-        final boolean on = reading && !isLeaving && (guard == null || !guard.isWaitingForMemory());
+        // Held frames go first, or each pause would add another read to them.
+        final boolean on = reading && !resumeDeferred && !isLeaving && (guard == null || !guard.isWaitingForMemory());
         if (on != channel.config().isAutoRead()) {
             channel.config().setAutoRead(on);
         }
@@ -333,12 +334,12 @@ final class NettyConnection implements RawConnection, FrameSink {
             return;
         }
         reading = on;
-        updateAutoRead();
         if (on && assembler.hasGathered() && !resumeDeferred) {
             // Defer, to avoid re-entering the caller.
-            resumeDeferred = true;
             transport.defer(this::resume);
+            resumeDeferred = true;
         }
+        updateAutoRead();
     }
 
     private void resume() {
@@ -349,6 +350,7 @@ final class NettyConnection implements RawConnection, FrameSink {
         try {
             assembler.resume();
             updateMemory();
+            updateAutoRead();
             if (state == State.OPEN) {
                 onReadComplete();
             }

@@ -29,6 +29,7 @@ class UnreadRepliesTest {
     private static final UnsafeBuffer HEADER = new UnsafeBuffer(new byte[8]);
     private static final UnsafeBuffer PAYLOAD = new UnsafeBuffer(new byte[MIB]);
 
+    private final RequestMemory requests = new RequestMemory(64 * MIB);
     private final ReplyMemory budget = new ReplyMemory(MIB);
     private final List<ConnectionProblem> problems = new ArrayList<>();
     private final List<RecordingHandler> served = new ArrayList<>();
@@ -36,6 +37,7 @@ class UnreadRepliesTest {
     private NettyTransport server;
     private NettyTransport peers;
     private int port;
+    private boolean pausesAtEachFrame;
 
     @TempDir
     Path directory;
@@ -44,7 +46,7 @@ class UnreadRepliesTest {
         DevelopmentCa ca = isTls ? DevelopmentCa.create(directory) : null;
         InboundLimits limits = new InboundLimits(
                 new ConnectionQuota(100, 100),
-                new RequestMemory(MIB),
+                requests,
                 new RequestMemory(MIB),
                 budget,
                 new InboundLimits.Timeouts(HOUR_NS, HOUR_NS, HOUR_NS),
@@ -58,7 +60,13 @@ class UnreadRepliesTest {
         server = (NettyTransport) NettyTransport.factory(limits, accepting).open("server");
         peers = (NettyTransport) NettyTransport.factory(connecting).open("peers");
         port = server.listen("127.0.0.1", 0, connection -> {
-                    served.add(new RecordingHandler());
+                    served.add(new RecordingHandler() {
+                        @Override
+                        public void onFrame(Connection from, Frame frame) {
+                            super.onFrame(from, frame);
+                            from.setReading(!pausesAtEachFrame);
+                        }
+                    });
                     return served.get(served.size() - 1);
                 })
                 .getPort();
@@ -146,6 +154,20 @@ class UnreadRepliesTest {
         assertEquals(greedy.stream().filter(each -> !each.isOpen()).count(), budget.rejections());
         assertTrue(bystander.isWritable());
         assertTrue(broker.isWritable());
+    }
+
+    @Test
+    void shouldNotReadMoreWhileItHoldsFramesOfAnEarlierRead() {
+        listen(false);
+        pausesAtEachFrame = true;
+        Connection connection = stalled(false);
+        fill(clients.get(0).connection(), 1000);
+        for (int frames = 1; frames <= 600; frames++) {
+            int wanted = frames;
+            connection.setReading(true);
+            until(() -> served.get(0).payloads.size() >= wanted);
+            assertTrue(requests.usedBytes() <= 2 * ReceiveBuffer.CAPACITY, () -> "" + requests.usedBytes());
+        }
     }
 
     @Test
