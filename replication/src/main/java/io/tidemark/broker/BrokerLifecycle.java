@@ -106,7 +106,7 @@ final class BrokerLifecycle {
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
         BrokerAgents created = new BrokerAgents(config, opened, coordination, seams, monitor);
         agents = created;
-        created.memory().addInbound(limits, MemoryDefaults.BYTES_PER_CONNECTION);
+        created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));
         metrics = new BrokerMetrics(config, created, nanoClock);
         startMaintenance(created);
         ConductorAgent conductor = created.conductor();

@@ -72,7 +72,7 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> CONNECTIONS_MAX = integer(
             "connectionsMax",
             "max.connections",
-            MemoryDefaults.connectionsMax(MEMORY_BYTES.defaultValue()),
+            MemoryDefaults.connectionsMax(MEMORY_BYTES.defaultValue(), SecurityConfig.none()),
             1,
             Integer.MAX_VALUE);
     static final BrokerSetting<Integer> CONNECTIONS_PER_IP_MAX =

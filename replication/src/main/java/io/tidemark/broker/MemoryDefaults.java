@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.transport.NettyTransport;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,7 +13,8 @@ import java.util.Set;
 final class MemoryDefaults {
     static final long MEMORY_BYTES_MIN = 16L << 20;
 
-    static final long BYTES_PER_CONNECTION = 4 * 1024;
+    private static final long BYTES_PER_CONNECTION = 4 * 1024;
+    private static final long BYTES_PER_TLS_CONNECTION = 12 * 1024;
     private static final long REQUEST_BYTES_MAX = 512L << 20;
     private static final long CLEANER_BYTES_MAX = 128L << 20;
 
@@ -36,7 +38,8 @@ final class MemoryDefaults {
         long memoryBytes = config.memoryBytes();
         // A double, because a setting may be Long.MAX_VALUE.
         double total = (double) memoryBytes
-                + ((double) config.connectionsMax() - connectionsMax(memoryBytes)) * BYTES_PER_CONNECTION
+                + ((double) config.connectionsMax() - connectionsMax(memoryBytes, config.security()))
+                        * bytesPerConnection(config.security())
                 + (config.requestMemoryBytes() - requestBytes(memoryBytes))
                 + (config.groupMemoryBytes() - groupBytes(memoryBytes))
                 + (config.cleanerMemoryBytes() - cleanerBytes(memoryBytes));
@@ -50,9 +53,13 @@ final class MemoryDefaults {
                 + "; lower these settings, or raise -Xmx and -XX:MaxDirectMemorySize");
     }
 
+    static long bytesPerConnection(SecurityConfig security) {
+        return security.keyStore().isPresent() ? BYTES_PER_TLS_CONNECTION : BYTES_PER_CONNECTION;
+    }
+
     /** Also leaves descriptors for logs and the host. */
-    static int connectionsMax(long memoryBytes) {
-        long byMemory = MemoryShare.CONNECTIONS.of(memoryBytes) / BYTES_PER_CONNECTION;
+    static int connectionsMax(long memoryBytes, SecurityConfig security) {
+        long byMemory = MemoryShare.CONNECTIONS.of(memoryBytes) / bytesPerConnection(security);
         return (int) Math.min(Integer.MAX_VALUE, Math.min(byMemory, SystemFileSystem.openFilesMax() / 4));
     }
 
@@ -75,7 +82,7 @@ final class MemoryDefaults {
         // A value below the minimum is reported once, not again for each dependent setting.
         long memoryBytes = Math.max(MEMORY_BYTES_MIN, BrokerSetting.MEMORY_BYTES.get(values));
         Map<String, Object> derived = new HashMap<>(Map.of(
-                BrokerSetting.CONNECTIONS_MAX.name(), connectionsMax(memoryBytes),
+                BrokerSetting.CONNECTIONS_MAX.name(), connectionsMax(memoryBytes, BrokerSetting.SECURITY.get(values)),
                 BrokerSetting.REQUEST_MEMORY_BYTES.name(), requestBytes(memoryBytes),
                 BrokerSetting.GROUP_MEMORY_BYTES.name(), groupBytes(memoryBytes),
                 BrokerSetting.CLEANER_MEMORY_BYTES.name(), cleanerBytes(memoryBytes)));

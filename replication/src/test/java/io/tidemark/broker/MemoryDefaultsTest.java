@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.internal.MemoryShare;
+import io.tidemark.security.SecurityConfig;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Properties;
@@ -79,5 +80,15 @@ class MemoryDefaultsTest {
         assertTrue(MemoryDefaults.warning(groups, 128 * MIB, 128 * MIB)
                 .orElseThrow()
                 .contains("group.memory.bytes=" + Long.MAX_VALUE));
+    }
+
+    @Test
+    void shouldAllowFewerConnectionsWithTls() {
+        Properties tls = new Properties();
+        tls.setProperty("ssl.keystore.location", "k");
+
+        assertEquals(
+                config(16 * MIB).build().connectionsMax() / 3,
+                MemoryDefaults.connectionsMax(16 * MIB, SecurityConfig.from(tls)));
     }
 }
