@@ -15,7 +15,7 @@ final class FrameAssembler {
     /** A gather buffer of at most this size is kept for the next frame; a larger one is left to the collector. */
     private static final int GATHER_KEPT_MAX = 1 << 20;
 
-    private static final int GATHER_MIN = 4 * 1024;
+    private static final int GATHER_MIN = 2 * 1024;
 
     private final Framing framing;
     private final FrameSink sink;

@@ -10,11 +10,14 @@ final class MemoryAccount {
     /** Larger frames always need a reservation. A batch of the default maximum size is below this. */
     private static final int SHARED_FRAME_BYTES_MAX = (1024 + 64) * 1024;
 
+    /** What a connection reads beyond its current frame while the shared half is full. */
+    private static final int SHORT_READ_BYTES = 2 * 1024;
+
     private final RequestMemory memory;
     private final Runnable onGranted;
     private RequestMemory.@Nullable Reservation reservation;
     private int sharedBytes;
-    private int reservedBytesMissing;
+    private int frameBytesMissing;
 
     MemoryAccount(RequestMemory memory, Runnable onGranted) {
         this.memory = memory;
@@ -31,12 +34,13 @@ final class MemoryAccount {
             reservation = memory.reserve(frameBytes, onGranted);
         }
         final int reservedBytes = isGranted() ? frameBytes : 0;
-        reservedBytesMissing = Math.max(0, reservedBytes - assembler.gatheredBytes());
+        final int allowedBytes = frameBytes <= SMALL_FRAME_BYTES ? frameBytes : reservedBytes;
+        frameBytesMissing = Math.max(0, allowedBytes - assembler.gatheredBytes());
         setShared(Math.max(0, assembler.capacity() - reservedBytes));
     }
 
     int readBytesMax() {
-        return memory.isSharedFull() ? Math.max(SMALL_FRAME_BYTES, reservedBytesMissing) : Integer.MAX_VALUE;
+        return memory.isSharedFull() ? Math.max(SHORT_READ_BYTES, frameBytesMissing) : Integer.MAX_VALUE;
     }
 
     boolean isWaiting() {
