@@ -305,6 +305,9 @@ final class InboundConnection implements ConnectionHandler, Requester, Pausable 
         closed = true;
         forwarded.onClosed();
         lane.onInboundClosed(this);
+        if (cause != null && connection.isInProcess()) {
+            LOG.warn("Closed an in-process connection after a failed allocation: peer={}", from.remoteAddress(), cause);
+        }
     }
 
     private void resume() {

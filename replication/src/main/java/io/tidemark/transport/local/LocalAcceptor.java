@@ -63,7 +63,7 @@ public final class LocalAcceptor<H extends ConnectionHandler> {
                 connection.close();
                 connection.memory.leave();
                 byChannel.remove(connection.channel);
-                accepted.remove(i).handler().onClosed(connection, null);
+                accepted.remove(i).handler().onClosed(connection, connection.channel.failure);
                 removed++;
             }
         }

@@ -13,6 +13,9 @@ final class LocalChannel {
     /** Covers the requests in the ring, and as many again for differences in size. */
     private static final int OWN_POOL_BYTES = 2 * PUBLISHED_BYTES_MAX;
 
+    /** The failed allocation that made either end close, which the lane reports. */
+    volatile @Nullable OutOfMemoryError failure;
+
     private final Runnable wakeClient;
     private final String peer;
     private final boolean ownsPools;

@@ -8,13 +8,9 @@ import io.tidemark.transport.Transport;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One end of an in-process connection. Owned by one thread. */
 public abstract class LocalConnection implements Connection {
-    private static final Logger LOG = LoggerFactory.getLogger(LocalConnection.class);
-
     /** Far above the ids of the owner's sockets; the conductor uses the remaining bits for the lane. */
     private static final long FIRST_ID = 1L << 48;
 
@@ -81,12 +77,9 @@ public abstract class LocalConnection implements Connection {
     }
 
     private void closeFor(OutOfMemoryError failure) {
+        channel.failure = failure;
         close();
         channel.wakeClient();
-        LOG.warn(
-                "Closed an in-process connection after a failed allocation: peer={}, cause={}",
-                channel.peer(),
-                failure.toString());
     }
 
     @Override
