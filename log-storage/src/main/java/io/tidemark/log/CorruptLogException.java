@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Thrown when completely written log data is corrupt. The data is never truncated; the message names the file and
  * position.
  */
-public final class CorruptLogException extends StorageException {
+public class CorruptLogException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     /**

@@ -25,6 +25,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** docs/FORMAT.md is enough to read a data directory: {@link FormatReader} was written from it alone. */
 class FormatDocumentTest {
+    private static final List<String> STATE_KEYS = List.of(
+            "version",
+            "run",
+            "incarnation",
+            "intactSince",
+            "storedSince",
+            "lossPossible",
+            "machineEnded",
+            "bootId",
+            "mountId",
+            "controllerEpoch",
+            "timeMs",
+            "nanoTime",
+            "wallClock",
+            "filesPlacedMs",
+            "copiedAt",
+            "recordsImports");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 4);
     private static final UUID TOPIC = new UUID(11, 12);
     private static final int ROUNDS = 20;
@@ -192,24 +209,7 @@ class FormatDocumentTest {
                 Map.of("version", "1", "cluster.id", "cluster-a", "node.id", "3", "directory.id", idText(directoryId)),
                 FormatReader.values(Files.readAllLines(data.resolve("meta.properties"))));
         final Map<String, String> state = FormatReader.values(FormatReader.sealed(data.resolve("tidemark.properties")));
-        assertEquals(
-                new TreeSet<>(List.of(
-                        "version",
-                        "run",
-                        "incarnation",
-                        "intactSince",
-                        "storedSince",
-                        "lossPossible",
-                        "machineEnded",
-                        "bootId",
-                        "mountId",
-                        "controllerEpoch",
-                        "timeMs",
-                        "nanoTime",
-                        "wallClock",
-                        "filesPlacedMs",
-                        "copiedAt")),
-                new TreeSet<>(state.keySet()));
+        assertEquals(new TreeSet<>(STATE_KEYS), new TreeSet<>(state.keySet()));
         assertEquals(
                 List.of("1", "1", "6", "6", "6", "false", "8"),
                 Stream.of(

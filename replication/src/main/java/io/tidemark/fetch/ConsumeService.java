@@ -4,6 +4,7 @@ import io.tidemark.log.EpochEnd;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
@@ -382,6 +383,13 @@ public final class ConsumeService {
         } catch (OffsetOutOfRangeException e) {
             slice.close();
             replyEmpty(consume, requester, partition, ErrorCode.OFFSET_OUT_OF_RANGE);
+            return true;
+        } catch (MissingSegmentException e) {
+            slice.close();
+            // Without a replica to take over, a retry cannot succeed, and the rest of the log stays in use.
+            ErrorCode code = faults.onCorruption(partition, e) ? ErrorCode.STORAGE_ERROR : ErrorCode.CORRUPT_BATCH;
+            encode(consume, partition, code, "a segment is missing on the leader; its log names the offsets");
+            send(requester);
             return true;
         } catch (StorageException e) {
             slice.close();

@@ -3,6 +3,7 @@ package io.tidemark.fetch;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
@@ -457,6 +458,10 @@ public final class FetchService {
         } catch (OffsetOutOfRangeException e) {
             // The log start advanced after the fetch was validated.
             entry.setResult(ErrorCode.OFFSET_OUT_OF_RANGE);
+            return true;
+        } catch (MissingSegmentException e) {
+            faults.onCorruption(partition, e);
+            entry.setResult(ErrorCode.STORAGE_ERROR);
             return true;
         } catch (StorageException e) {
             if (!NoDescriptorException.explains(e)) {

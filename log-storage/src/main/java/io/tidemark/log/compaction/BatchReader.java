@@ -123,6 +123,11 @@ public final class BatchReader {
         return position;
     }
 
+    /** The offset after the batches that have been read. */
+    public long nextOffset() {
+        return nextOffset;
+    }
+
     /** The total bytes read and decompressed. */
     public long workBytes() {
         return workBytes;

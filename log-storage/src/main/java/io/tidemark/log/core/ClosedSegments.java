@@ -2,9 +2,12 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
+import io.tidemark.log.recovery.SegmentGaps;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentScrubber;
+import java.io.IOException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Exposes a log's closed segments to the scrubber and the cleaner. Maintenance thread only. */
@@ -57,6 +60,25 @@ public final class ClosedSegments {
 
     public boolean holds(Segment segment) {
         return isInUse() && state.view().contains(segment);
+    }
+
+    /**
+     * Returns the error if a file is missing between a segment's last batch and the next segment, or else null. A
+     * replica is also {@linkplain #fail failed}, so that it is fetched again; a standalone log's other records stay
+     * readable.
+     */
+    public @Nullable CorruptLogException checkNoneMissing(Segment segment, long nextOffset, long nextBase)
+            throws IOException {
+        final Path directory = state.files().directory();
+        if (Math.max(nextOffset, state.view().startOffset()) >= nextBase
+                || SegmentGaps.isLegal(state.files().fileSystem(), directory, segment.baseOffset(), nextBase)) {
+            return null;
+        }
+        final CorruptLogException missing = SegmentGaps.missing(directory, nextOffset, nextBase);
+        if (!state.isStandalone()) {
+            fail(segment, missing);
+        }
+        return missing;
     }
 
     /**

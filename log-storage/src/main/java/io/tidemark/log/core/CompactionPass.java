@@ -192,6 +192,14 @@ public final class CompactionPass {
                 }
             }
         }
+        if (current + 1 < group.size()) {
+            // Merging would hide a missing segment, because gaps within a segment are legal.
+            final CorruptLogException missing = closedSegments.checkNoneMissing(
+                    segment, reader.nextOffset(), group.get(current + 1).baseOffset());
+            if (missing != null) {
+                throw missing;
+            }
+        }
         begin(current + 1);
     }
 

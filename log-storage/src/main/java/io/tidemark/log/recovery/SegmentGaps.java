@@ -1,6 +1,7 @@
 package io.tidemark.log.recovery;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.segment.SegmentFileName;
 import java.io.IOException;
@@ -38,9 +39,18 @@ public final class SegmentGaps {
         if (imported.matches()) {
             return nextBase <= SmallNumber.parse(imported.group(1));
         }
-        // A cluster's directory may have been imported by a release that did not record it.
+        return mayLackImportRecord(fileSystem, logDirectory) || isKafkas(fileSystem, logDirectory);
+    }
+
+    /** A cluster's directory may have been imported by a release that did not record it. */
+    private static boolean mayLackImportRecord(FileSystem fileSystem, Path logDirectory) throws IOException {
         final String meta = SmallFile.read(fileSystem, logDirectory.resolveSibling(StoreFiles.META));
-        return (meta != null && meta.contains("cluster.id=")) || isKafkas(fileSystem, logDirectory);
+        if (meta == null || !meta.contains("cluster.id=")) {
+            return false;
+        }
+        final String text = SmallFile.readSealed(fileSystem, logDirectory.resolveSibling(StoreFiles.STATE));
+        final StoreState state = text == null ? null : StoreState.parse(text);
+        return state == null || !state.recordsImports();
     }
 
     private static boolean isKafkas(FileSystem fileSystem, Path logDirectory) throws IOException {
@@ -53,8 +63,9 @@ public final class SegmentGaps {
 
     /** Returns the error for the offsets from {@code fromOffset} up to {@code nextOffset}, exclusive. */
     public static CorruptLogException missing(Path logDirectory, long fromOffset, long nextOffset) {
-        return new CorruptLogException("a segment is missing or incomplete: directory=" + logDirectory + ", fromOffset="
-                + fromOffset + ", nextOffset=" + nextOffset
-                + "; restore the file, or read from nextOffset to skip the lost records");
+        return new MissingSegmentException(
+                "a segment is missing or incomplete: directory=" + logDirectory + ", fromOffset="
+                        + fromOffset + ", nextOffset=" + nextOffset
+                        + "; restore the file, or read from nextOffset to skip the lost records");
     }
 }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param controllerEpoch highest one seen, -1 when none was
  * @param clock what the store's clock said
  * @param copy identifies a restored copy
+ * @param recordsImports whether every run since the directory had no logs has recorded its imports for {@link
+ *     SegmentGaps}. A release that does not record them drops this field
  */
 public record StoreState(
         long run,
@@ -33,12 +35,13 @@ public record StoreState(
         String mountId,
         long controllerEpoch,
         ClockCheckpoint clock,
-        CopyEvidence copy) {
+        CopyEvidence copy,
+        boolean recordsImports) {
     /** Represents a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
     /** A directory that was never used. */
     public static final StoreState NEW =
-            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW, CopyEvidence.NONE);
+            new StoreState(NO_RUN, -1, -1, -1, false, false, "", "", -1, ClockCheckpoint.NEW, CopyEvidence.NONE, false);
 
     /**
      * Returns whether the page cache of the last use is still there.
@@ -61,13 +64,25 @@ public record StoreState(
                 mountId,
                 controllerEpoch,
                 note,
-                copy);
+                copy,
+                recordsImports);
     }
 
     /** The state after records were lost that may have been flushed. */
     public StoreState withLoss() {
         return new StoreState(
-                run, incarnation, intactSince, -1, true, machineEnded, bootId, mountId, controllerEpoch, clock, copy);
+                run,
+                incarnation,
+                intactSince,
+                -1,
+                true,
+                machineEnded,
+                bootId,
+                mountId,
+                controllerEpoch,
+                clock,
+                copy,
+                recordsImports);
     }
 
     /** The same state under the next run number. */
@@ -83,7 +98,8 @@ public record StoreState(
                 mountId,
                 controllerEpoch,
                 clock,
-                copy);
+                copy,
+                recordsImports);
     }
 
     /** The state after a controller epoch was seen. */
@@ -99,7 +115,8 @@ public record StoreState(
                 mountId,
                 epoch,
                 clock,
-                copy);
+                copy,
+                recordsImports);
     }
 
     String encode() {
@@ -110,7 +127,7 @@ public record StoreState(
                 + "\ncontrollerEpoch="
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
                 + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
-                + copy.copiedAt() + "\n";
+                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n";
     }
 
     /**
@@ -150,7 +167,8 @@ public record StoreState(
                             WallClockHistory.parse(values.getOrDefault("wallClock", ""))),
                     new CopyEvidence(
                             Long.parseLong(values.getOrDefault("filesPlacedMs", "0")),
-                            Long.parseLong(values.getOrDefault("copiedAt", "0"))));
+                            Long.parseLong(values.getOrDefault("copiedAt", "0"))),
+                    Boolean.parseBoolean(values.get("recordsImports")));
         } catch (final NumberFormatException e) {
             return null;
         }

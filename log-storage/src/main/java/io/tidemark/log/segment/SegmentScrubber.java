@@ -73,6 +73,16 @@ public final class SegmentScrubber {
         return Math.min(piece.length, size - checkedTo);
     }
 
+    /** The offset after the batches that have been checked. */
+    public long nextOffset() {
+        return nextOffset;
+    }
+
+    /** The base offset of the next segment. */
+    public long endOffset() {
+        return endOffset;
+    }
+
     public boolean isInDoubt() {
         return isInDoubt;
     }

@@ -48,6 +48,7 @@ public final class StoreMetadata {
     private final String mountId;
     private final boolean isMachineSame;
     private final boolean hasMachineEnded;
+    private final boolean recordsImports;
     private final @Nullable Set<String> unrecoveredAtStop;
     /** Logs that may have had records and whose directory or topic id is missing. */
     private final List<TopicPartition> orphaned;
@@ -81,12 +82,14 @@ public final class StoreMetadata {
         if (stop != null) {
             closedSizes.putAll(stop.sizes());
         }
-        this.hasMachineEnded = unrecoveredAtStop == null
-                && (state.equals(StoreState.NEW)
-                        ? hasDirectories(fileSystem, directory)
-                        : !isMachineSame || state.machineEnded());
+        final boolean isNew = state.equals(StoreState.NEW);
+        // Directories in a new one were imported, and their shutdown state is unknown.
+        final List<Path> found = isNew && stop == null ? directoriesIn(fileSystem, directory) : List.of();
+        this.hasMachineEnded = stop == null && (isNew ? !found.isEmpty() : !isMachineSame || state.machineEnded());
+        this.recordsImports =
+                isNew ? stop == null && found.stream().noneMatch(StoreMetadata::isLog) : state.recordsImports();
         this.offsets = new OffsetCheckpoints(fileSystem, directory, state, intervalNs, nanoClock);
-        this.orphaned = state.equals(StoreState.NEW) ? List.of() : findOrphaned();
+        this.orphaned = isNew ? List.of() : findOrphaned();
         // Such a log has no topic id, so opening it recreates it instead of failing.
         orphaned.forEach(partition -> closedSizes.remove(partition.toString()));
     }
@@ -119,9 +122,14 @@ public final class StoreMetadata {
         return fileSystem.isDirectory(logDir) && !fileSystem.exists(logDir.resolve(PartitionMetadata.FILE_NAME));
     }
 
-    /** Detects an imported directory whose shutdown state is unknown. */
-    private static boolean hasDirectories(FileSystem fileSystem, Path directory) throws IOException {
-        return fileSystem.list(directory).stream().anyMatch(fileSystem::isDirectory);
+    private static List<Path> directoriesIn(FileSystem fileSystem, Path directory) throws IOException {
+        return fileSystem.list(directory).stream()
+                .filter(fileSystem::isDirectory)
+                .toList();
+    }
+
+    private static boolean isLog(Path directory) {
+        return LogDirectories.parse(directory.getFileName().toString()) != null;
     }
 
     /**
@@ -286,7 +294,8 @@ public final class StoreMetadata {
                 mountId,
                 state.controllerEpoch(),
                 clock.checkpoint(),
-                copies.evidence(copiedAt));
+                copies.evidence(copiedAt),
+                recordsImports);
         offsets.beginRun();
         files.writeState(next);
         files.removeCleanStop();

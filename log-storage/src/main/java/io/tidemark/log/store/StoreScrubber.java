@@ -87,6 +87,8 @@ public final class StoreScrubber {
             if (corruption != null) {
                 current.log.fail(scrubber.segment(), corruption);
                 reading = null;
+            } else if (scrubber.nextBytes() == 0) {
+                current.log.checkNoneMissing(scrubber.segment(), scrubber.nextOffset(), scrubber.endOffset());
             }
         } catch (final IOException e) {
             // Not corruption (for example, no file descriptors). The next pass retries.
