@@ -1,5 +1,6 @@
 package io.tidemark.transport.http;
 
+import java.util.function.Consumer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -31,12 +32,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One connection, which serves one request. Server thread only. */
 final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
     private static final int HEADER_BYTES_MAX = 16 * 1024;
     private static final int INPUT_BYTES_MAX = 2 * 1024 * 1024;
     private static final Pattern ORIGIN = Pattern.compile("^https?://[^/]*");
@@ -45,6 +43,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     private final HttpConnections connections;
     private final Function<String, CompletionStage<HttpReply>> routes;
     private final Executor renderer;
+    private final Consumer<Throwable> onFailure;
     private boolean hasRequest;
     private boolean isHead;
     private boolean hasReplied;
@@ -53,7 +52,8 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
             SocketChannel channel,
             HttpConnections connections,
             Function<String, CompletionStage<HttpReply>> routes,
-            Executor renderer) {
+            Executor renderer, Consumer<Throwable> onFailure) {
+        this.onFailure = onFailure;
         this.renderer = renderer;
         this.channel = channel;
         this.connections = connections;
@@ -136,7 +136,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
                             if (failure == null) {
                                 sendChunk(chunk, () -> sendRest(body, reader));
                             } else {
-                                LOG.warn("Cannot complete an HTTP reply: client={}", channel.remoteAddress(), failure);
+                                onFailure.accept(failure);
                                 close();
                             }
                         },

@@ -1,5 +1,6 @@
 package io.tidemark.transport.http;
 
+import java.util.function.Consumer;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelFuture;
@@ -30,6 +31,7 @@ public final class HttpServer implements Runnable {
     private final Duration timeout;
     private final Function<String, CompletionStage<HttpReply>> routes;
     private final Executor renderer;
+    private final Consumer<Throwable> onFailure;
     private final HttpConnections connections = new HttpConnections();
     private final CompletableFuture<InetSocketAddress> bound = new CompletableFuture<>();
     private volatile @Nullable ManualIoEventLoop running;
@@ -41,12 +43,14 @@ public final class HttpServer implements Runnable {
      * @param timeout the lifetime of a connection, which serves one request
      * @param routes maps a path to its reply, without blocking
      * @param renderer renders the chunks of long replies, so that they do not delay other requests
+     * @param onFailure told of a chunk that could not be rendered, which closes its connection
      */
     public HttpServer(
             HttpAddress address,
             Duration timeout,
             Function<String, CompletionStage<HttpReply>> routes,
-            Executor renderer) {
+            Executor renderer, Consumer<Throwable> onFailure) {
+        this.onFailure = onFailure;
         this.renderer = renderer;
         this.address = address;
         this.timeout = timeout;
@@ -116,7 +120,7 @@ public final class HttpServer implements Runnable {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        new HttpExchange(channel, connections, routes, renderer).start(timeout);
+                        new HttpExchange(channel, connections, routes, renderer, onFailure).start(timeout);
                     }
                 })
                 .bind(local);

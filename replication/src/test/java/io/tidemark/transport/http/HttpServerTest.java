@@ -1,5 +1,6 @@
 package io.tidemark.transport.http;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,6 +29,7 @@ class HttpServerTest {
     private final CompletableFuture<HttpReply> late = new CompletableFuture<>();
     private final Semaphore lateRequests = new Semaphore(0);
     private final AtomicInteger linesRendered = new AtomicInteger();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private volatile int failingLine = -1;
     private HttpServer server;
     private Thread thread;
@@ -39,7 +41,7 @@ class HttpServerTest {
     }
 
     private void start(Duration timeout) {
-        server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route, Runnable::run);
+        server = new HttpServer(HttpAddress.parse("127.0.0.1:0"), timeout, this::route, Runnable::run, failures::add);
         thread = new Thread(server);
         thread.start();
         http = new RawHttp(server.awaitAddress());
@@ -94,6 +96,7 @@ class HttpServerTest {
 
         assertTrue(failed.head().contains("Content-Length: " + LINES * 2001), failed.head());
         assertTrue(failed.body().length() < LINES * LINE.length());
+        assertEquals("injected", failures.get(0).getCause().getMessage());
         assertEquals(LINE.repeat(LINES), http.get("/lines").body());
     }
 
