@@ -10,12 +10,15 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metrics.Metric;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.transport.http.HttpAddress;
@@ -28,6 +31,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -148,6 +152,47 @@ class BrokerHttpTest {
                     "\"topic\":\"t\",\"partitions\":[0],\"from\":3");
             assertEquals(200, http.get("/health").status());
         }
+    }
+
+    @Test
+    void shouldReportAFullCoordinatorAndScrapeWhatTheSampleHolds() {
+        try (Broker broker =
+                Broker.start(config(ANY_PORT).groupMemoryBytes(1 << 20).build())) {
+            Admin admin = broker.client().admin();
+            admin.createTopic("t", 100, 1);
+            Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+            for (int partition = 0; partition < 100; partition++) {
+                offsets.put(new TopicPartition("t", partition), new OffsetAndMetadata(0, 0, ""));
+            }
+            String error = assertThrows(TidemarkException.class, () -> {
+                        for (int i = 0; i < 1000; i++) {
+                            admin.alterConsumerGroupOffsets("g" + i, offsets);
+                        }
+                    })
+                    .getMessage();
+            assertTrue(error.contains("raise group.memory.bytes"), error);
+            assertTrue(isLogged("running out of memory for new") && isLogged(error), lines::toString);
+
+            RawHttp http = http(broker);
+            awaitBody(http, "/api/cluster", "Groups left out", "\"id\":\"g0\"");
+            awaitBody(
+                    http,
+                    "/metrics",
+                    "tidemark_memory_rejections_total{budget=\"groups\"} 1\n",
+                    "tidemark_group_lag_records{group=\"g0\",partition=\"99\",topic=\"t\"} 0\n");
+            List<Metric> metrics = broker.metrics();
+            long sampled = count(metrics, "group.members");
+            long unsampled = metrics.stream()
+                    .filter(metric -> metric.name().equals("groups.unsampled"))
+                    .mapToLong(Metric::value)
+                    .sum();
+            assertEquals(admin.listConsumerGroups().size(), sampled + unsampled);
+            assertEquals(100 * sampled, count(metrics, "group.committed.offset"));
+        }
+    }
+
+    private static long count(List<Metric> metrics, String name) {
+        return metrics.stream().filter(metric -> metric.name().equals(name)).count();
     }
 
     @Test

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupsTopic;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
@@ -34,6 +36,7 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -100,6 +103,45 @@ class ConsumerGroupsTest {
 
     private static ConsumerGroupDescription describe(String group) throws Exception {
         return admin.describeConsumerGroups(List.of(group)).all().get().get(group);
+    }
+
+    @Test
+    void aFullCoordinatorRejectsCommitsAndLetsMembersWaitForRoom(@TempDir Path root) throws Exception {
+        try (KafkaFixture small = KafkaFixture.start(root, 1, config -> config.groupMemoryBytes(1 << 20));
+                Admin operator = Admin.create(small.properties("retry.backoff.ms", 10))) {
+            operator.createTopics(List.of(new NewTopic("t", 4, (short) 1)))
+                    .all()
+                    .get();
+            var offsets = Map.of(FIRST, new OffsetAndMetadata(0, "x".repeat(4096)));
+            ExecutionException full = assertThrows(ExecutionException.class, () -> {
+                for (int i = 0; i < 1000; i++) {
+                    // These ids all have the coordinator of "h".
+                    String group = "g" + i;
+                    if (GroupsTopic.partitionOf(group) == GroupsTopic.partitionOf("h")) {
+                        operator.alterConsumerGroupOffsets(group, offsets)
+                                .partitionResult(FIRST)
+                                .get();
+                    }
+                }
+            });
+            assertEquals(ThrottlingQuotaExceededException.class, full.getCause().getClass());
+
+            try (var consumer = member(small, "h")) {
+                await("repeated joins", () -> consumer.poll(POLL).isEmpty() && rejections(small.broker(1)) > 3);
+                operator.deleteConsumerGroups(small.client().admin().listConsumerGroups())
+                        .all()
+                        .get();
+                awaitShares(consumer);
+            }
+        }
+    }
+
+    private static long rejections(Broker broker) {
+        return broker.metrics().stream()
+                .filter(metric -> metric.name().equals("memory.rejections"))
+                .filter(metric -> metric.labels().containsValue("groups"))
+                .mapToLong(metric -> metric.value())
+                .sum();
     }
 
     @Test

@@ -97,6 +97,8 @@ public final class BrokerMetrics {
                 .map(PartitionId::partition)
                 .collect(Collectors.toSet());
         ClusterSample sample = coordinated.isEmpty() ? ClusterSample.NONE : sampler.latestOfOwnGroups();
+        snapshot.add(MetricName.GROUPS_REMOVED, agents.groupMemory().removals());
+        snapshot.add(MetricName.GROUPS_UNSAMPLED, sample.unsampledGroups());
         return new GroupSeries(snapshot.build(), sample, image, coordinated);
     }
 }

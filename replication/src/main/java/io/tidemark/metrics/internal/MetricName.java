@@ -65,6 +65,8 @@ public enum MetricName {
             GAUGE, "The leader's log end minus the follower's last fetch offset", "topic", "partition", "replica"),
     REPLICA_LAG_MAX_RECORDS(GAUGE, "The largest lag of a follower of this broker"),
 
+    GROUPS_REMOVED(COUNTER, "Idle groups whose offsets were removed, by retention or to make room"),
+    GROUPS_UNSAMPLED(GAUGE, "Groups without series because the sample is at its memory limit"),
     GROUP_MEMBERS(GAUGE, "Members of the group", "group"),
     GROUP_COMMITTED_OFFSET(GAUGE, "The group's committed offset", "group", "topic", "partition"),
     GROUP_LAG_RECORDS(GAUGE, "The high watermark minus the group's committed offset", "group", "topic", "partition"),

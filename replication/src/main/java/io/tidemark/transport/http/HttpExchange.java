@@ -1,6 +1,5 @@
 package io.tidemark.transport.http;
 
-import java.util.function.Consumer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -30,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -52,7 +52,8 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
             SocketChannel channel,
             HttpConnections connections,
             Function<String, CompletionStage<HttpReply>> routes,
-            Executor renderer, Consumer<Throwable> onFailure) {
+            Executor renderer,
+            Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
         this.renderer = renderer;
         this.channel = channel;

@@ -1,6 +1,5 @@
 package io.tidemark.transport.http;
 
-import java.util.function.Consumer;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelFuture;
@@ -20,6 +19,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +49,8 @@ public final class HttpServer implements Runnable {
             HttpAddress address,
             Duration timeout,
             Function<String, CompletionStage<HttpReply>> routes,
-            Executor renderer, Consumer<Throwable> onFailure) {
+            Executor renderer,
+            Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
         this.renderer = renderer;
         this.address = address;

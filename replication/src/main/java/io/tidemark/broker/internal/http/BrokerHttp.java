@@ -63,7 +63,12 @@ public final class BrokerHttp {
         this.threadFactory = threadFactory;
         configured = HttpAddress.parse(config.httpListen());
         worker = Executors.newSingleThreadScheduledExecutor(task -> newThread("http-worker", task));
-        server = new HttpServer(configured, CONNECTION_TIMEOUT, this::route, worker, failure -> LOG.warn("Cannot complete an HTTP reply", failure));
+        server = new HttpServer(
+                configured,
+                CONNECTION_TIMEOUT,
+                this::route,
+                worker,
+                failure -> LOG.warn("Cannot complete an HTTP reply", failure));
     }
 
     private Thread newThread(String part, Runnable task) {

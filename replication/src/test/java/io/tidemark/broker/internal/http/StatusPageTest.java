@@ -33,7 +33,8 @@ class StatusPageTest {
             HttpAddress.parse("127.0.0.1:0"),
             Duration.ofHours(1),
             path -> CompletableFuture.completedStage(path.equals("/api/cluster") ? cluster : page),
-            Runnable::run, Throwable::printStackTrace);
+            Runnable::run,
+            Throwable::printStackTrace);
     private final Thread thread = new Thread(server);
     private Chromium browser;
 
