@@ -1,10 +1,13 @@
 package io.tidemark.log;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.recovery.RetentionFile;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StoreMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The broker's persisted identity, latest incarnation, and oldest incarnation since which no data can have been lost.
@@ -154,6 +157,34 @@ public final class StoreLife {
             storeMetadata.recordControllerEpoch(epoch);
         } catch (final IOException e) {
             throw failed("controller epoch cannot be recorded", e);
+        }
+    }
+
+    /**
+     * {@return the last recorded retention age, or no limit if the record is corrupt}
+     *
+     * @throws StorageException if it cannot be read
+     */
+    public synchronized Optional<Duration> retentionAge() {
+        try {
+            return RetentionFile.read(fileSystem, directory);
+        } catch (final IOException e) {
+            throw failed("retention age cannot be read", e);
+        }
+    }
+
+    /**
+     * Records durably the retention age that the broker gives to topics without their own.
+     *
+     * @param age the age, or {@link LogConfig#FOREVER}
+     * @throws StorageException if it may not be durable
+     */
+    public synchronized void recordRetentionAge(Duration age) {
+        requireOpen.run();
+        try {
+            RetentionFile.write(fileSystem, directory, age);
+        } catch (final IOException e) {
+            throw failed("retention age cannot be recorded", e);
         }
     }
 

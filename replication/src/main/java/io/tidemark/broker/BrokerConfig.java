@@ -63,7 +63,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
             Duration startTimeout,
             Duration closeTimeout,
             ControllerConfig controller) {
-        this(new Values(builder()
+        this(builder()
                 .brokerId(brokerId)
                 .dataDirectory(dataDirectory)
                 .coordination(coordination)
@@ -94,7 +94,8 @@ public record BrokerConfig(BrokerConfig.Values values) {
                 .startTimeout(startTimeout)
                 .closeTimeout(closeTimeout)
                 .controller(defaults -> controller)
-                .values));
+                .build()
+                .values);
     }
 
     /**
@@ -109,6 +110,16 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
         problems.checkRules(values.byName);
         problems.throwIfAny();
+    }
+
+    boolean isGiven(BrokerSetting<?> setting) {
+        return values.given.contains(setting.name());
+    }
+
+    <T> BrokerConfig with(BrokerSetting<T> setting, T value) {
+        Values changed = new Values(values.byName, values.given);
+        changed.byName.put(setting.name(), value);
+        return new BrokerConfig(changed);
     }
 
     /** Returns a builder with default values. */
@@ -413,8 +424,12 @@ public record BrokerConfig(BrokerConfig.Values values) {
     public static final class Values {
         private final Map<String, Object> byName;
 
-        private Values(Map<String, Object> byName) {
+        /** The settings that were set explicitly. Equality ignores it. */
+        private final Set<String> given;
+
+        private Values(Map<String, Object> byName, Set<String> given) {
             this.byName = new HashMap<>(byName);
+            this.given = Set.copyOf(given);
         }
 
         @Override
@@ -846,7 +861,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
             Map<String, Object> resolved = new HashMap<>(values);
             resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", BrokerSetting.HOST.get(values));
             MemoryDefaults.resolve(resolved, given);
-            return new BrokerConfig(new Values(resolved));
+            return new BrokerConfig(new Values(resolved, given));
         }
     }
 }

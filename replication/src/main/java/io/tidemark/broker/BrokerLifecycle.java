@@ -52,9 +52,9 @@ import org.slf4j.LoggerFactory;
 final class BrokerLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
 
-    private final BrokerConfig config;
     private final BrokerMonitor monitor;
     private final NanoClock nanoClock = SystemSeams.nanoClock();
+    private BrokerConfig config;
     private @Nullable Coordination ownCoordination;
     private @Nullable LogStore store;
     private BrokerSecurity security = BrokerSecurity.none();
@@ -99,6 +99,7 @@ final class BrokerLifecycle {
         LogStore opened = BrokerAgents.openStore(config, seams);
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
+        config = DefaultRetention.resolve(config, opened.life());
         recoverLogs(opened);
         checkStart();
         // The timeout excludes recovery, whose duration depends on the amount of data.
