@@ -358,7 +358,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     @Override
     public boolean forward(int lane, long connectionId, int templateId, byte[] header) {
         long address = lanes.addressOf(lane, connectionId);
-        // Brokers have room of their own, and nobody can fill the command queue.
+        // Brokers have separate room, and no peer can fill the command queue.
         if (forwarded.get() >= (ControlRequests.isFromBroker(templateId) ? 2 : 1) * FORWARDED_MAX) {
             log.requestDropped();
             return false;

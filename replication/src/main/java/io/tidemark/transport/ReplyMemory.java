@@ -124,7 +124,7 @@ public final class ReplyMemory {
             joined.add(this);
         }
 
-        /** Stops counting for good. */
+        /** Stops counting permanently. */
         public void leave() {
             if (budget != null) {
                 budget.remove(this);
