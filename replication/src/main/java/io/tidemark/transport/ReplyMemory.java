@@ -160,17 +160,20 @@ public final class ReplyMemory {
         }
 
         public boolean wouldBeOverShare(long moreBytes) {
-            return wouldExceedShare(moreBytes, 3);
+            return wouldExceedShare(moreBytes, 6);
         }
 
-        /** Returns whether these further bytes would take the connection over its share of a full budget. */
+        /**
+         * Returns whether these further bytes would take the connection over its share of a nearly full budget. The
+         * last eighth is left for what the lanes add to requests that are already admitted.
+         */
         public boolean wouldOverflow(long moreBytes) {
-            return wouldExceedShare(moreBytes, 4);
+            return wouldExceedShare(moreBytes, 7);
         }
 
-        private boolean wouldExceedShare(long moreBytes, int quarters) {
+        private boolean wouldExceedShare(long moreBytes, int eighths) {
             return budget != null
-                    && budget.usedBytes() + moreBytes > budget.limitBytes / 4 * quarters
+                    && budget.usedBytes() + moreBytes > budget.limitBytes / 8 * eighths
                     && bytes + moreBytes > budget.limitBytes / 4 / Math.max(1, budget.holders.get());
         }
 

@@ -42,17 +42,21 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         ClientSession session = call.session();
         FetchState state =
                 session.state(FetchState.class, () -> new FetchState(new PartitionRequests(broker, session)));
-        long bytes = 0;
+        long count = 0;
         for (FetchTopic wanted : request.topics()) {
-            bytes += (long) wanted.partitions().size() * PARTITION_BYTES;
+            count += wanted.partitions().size();
         }
+        // All that this Fetch will add. Watches of earlier ones are counted already.
+        long bytes = call.heapBytes()
+                + count * PARTITION_BYTES
+                + Math.max(0, count - state.watchCount()) * KafkaConnection.CALLBACK_BYTES;
         ReplyMemory.Account memory = call.replyMemory();
         if (state.defers(memory.wouldOverflow(bytes))) {
             memory.countRejection();
             call.reply(response.setThrottleTimeMs(THROTTLE_MS));
             return;
         }
-        call.retain(bytes);
+        call.retain(count * PARTITION_BYTES);
         Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
         boolean hasError = false;
         for (FetchTopic wanted : request.topics()) {

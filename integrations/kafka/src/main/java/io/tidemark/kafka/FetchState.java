@@ -59,6 +59,10 @@ final class FetchState implements ClientSession.State {
         firstSkipped = skipped;
     }
 
+    int watchCount() {
+        return watches.size();
+    }
+
     /** Returns null unless the partition has a watch. */
     @Nullable
     Offsets watched(PartitionId id) {

@@ -36,7 +36,7 @@ final class KafkaConnection implements ConnectionHandler {
     private static final long RECHECK_MS_MAX = 64;
 
     /** The estimate for a callback that waits for a lane, such as a watch. */
-    private static final int CALLBACK_BYTES = 256;
+    static final int CALLBACK_BYTES = 256;
 
     private final KafkaListener listener;
     private final RawConnection socket;

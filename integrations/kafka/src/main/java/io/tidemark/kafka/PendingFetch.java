@@ -46,6 +46,9 @@ final class PendingFetch {
     /** The reads allowed in flight. It grows while they return little, so that few records are read in vain. */
     private int window;
 
+    /** The first reads that have not started. They are charged in advance, so an admitted Fetch does not grow. */
+    private int prepaidReads;
+
     private int bytes;
     private int readsKept;
     private boolean isFull;
@@ -87,6 +90,8 @@ final class PendingFetch {
             }
         }
         window = Math.max(1, maxBytes / largestRead);
+        prepaidReads = unread.size();
+        call.retain((long) prepaidReads * KafkaConnection.CALLBACK_BYTES);
         advance();
     }
 
@@ -111,6 +116,10 @@ final class PendingFetch {
         while (!unread.isEmpty() && mayRead()) {
             FetchedPartition partition = unread.removeFirst();
             reading.add(partition);
+            if (prepaidReads > 0) {
+                prepaidReads--;
+                call.retain(-KafkaConnection.CALLBACK_BYTES);
+            }
             // A full reply still needs each partition's offsets or error.
             int limit = isFull ? Schema.NO_RECORDS : Math.min(partition.remainingBytes(), maxBytes - bytes);
             partition.read(state.requests(), limit, this::advance);
