@@ -35,7 +35,9 @@ final class Groups implements Load {
                 if (outcome.isSuccess()) {
                     stored.add(names.apply(outcome.id()));
                 } else {
-                    assertTrue(outcome.isRetriable(), outcome::error);
+                    // A coordinator can stay full for days, so native clients are told at once.
+                    assertTrue(
+                            outcome.isRetriable() || outcome.error().equals("GROUP_MAX_SIZE_REACHED"), outcome::error);
                 }
             }));
         }
