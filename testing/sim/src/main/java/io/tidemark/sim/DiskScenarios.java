@@ -191,7 +191,8 @@ final class DiskScenarios {
         SimBroker a = scenario.leadAsTheController();
         scenario.alter("retention.bytes", "1000");
         scenario.commit(5);
-        scenario.isolate(a);
+        // The followers are cut from each other too, or one of them would take over.
+        scenario.cluster.brokers().forEach(scenario::isolate);
         for (int i = 0; i < 20; i++) {
             scenario.appendAtLeader(150);
         }

@@ -180,6 +180,7 @@ final class EpochScenarios {
         scenario.awaitLogEnd(f, 3);
         scenario.isolate(f);
         scenario.process(f).coordination.holdReads();
+        scenario.holdWatches(f);
         scenario.refuseFromAll(a);
         scenario.cluster.network().speedUp(a.machine.host, b.machine.host);
         scenario.awaitLeader(b);
@@ -195,6 +196,7 @@ final class EpochScenarios {
         scenario.runFor(3 * SECOND_NS);
         assertFalse(scenario.isInSync(f));
         scenario.process(f).coordination.releaseReads();
+        scenario.releaseWatches(f);
     }
 
     // D-12: a deposed leader truncates records that a reader has leased. The leased bytes must not change.

@@ -65,7 +65,8 @@ final class IsrScenarios {
     void shouldRejectAppendsWhenTheLeaderCannotReachItsFollowers(Scenario scenario) {
         SimBroker a = scenario.leader();
         scenario.commit(3);
-        scenario.isolate(a);
+        // The followers are cut from each other too, or one of them would take over.
+        scenario.cluster.brokers().forEach(scenario::isolate);
         Sent early = scenario.send(1)[0];
         scenario.awaitIsrSize(1);
         Sent late = scenario.send(1)[0];

@@ -267,7 +267,7 @@ final class Oracle implements SimBroker.Listener {
             if (!before.leader().equals(next.leader())) {
                 leaderChanges++;
             }
-            if (!before.leader().equals(next.leader()) && !isHandover(before, next)) {
+            if (!before.leader().equals(next.leader()) && !isHandover(before, next) && !isTakeover(before, next)) {
                 if (next.controllerEpoch() != controllerEpoch) {
                     throw new SimViolation(
                             "C-01",
@@ -310,7 +310,15 @@ final class Oracle implements SimBroker.Listener {
                                 .toList());
     }
 
-    /** A running leader may be replaced only by the preferred leader or by a reassignment. */
+    /** Returns whether a follower may have replaced a leader that it could not reach (R13b). */
+    private boolean isTakeover(SeenRecord before, SeenRecord next) {
+        return before.isr().size()
+                        < Math.min(before.minIsr(), before.assignment().size())
+                && next.controllerEpoch() == before.controllerEpoch()
+                && next.elr().contains(before.leader());
+    }
+
+    /** A running leader may be replaced only by the preferred leader, by a reassignment or on a suspicion. */
     private void checkDeposed(PartitionModel model, SeenRecord before, SeenRecord next) {
         SeenRecord.Member leader = before.leader();
         SeenBroker process = registered.get(leader.broker());
@@ -322,7 +330,9 @@ final class Oracle implements SimBroker.Listener {
                 && mirror.incarnation == leader.incarnation()
                 && !mirror.mayLackUnflushed;
         boolean isMoved = next.leader().broker() == next.assignment().get(0) || !next.isHolder(leader.broker());
-        if (isAlive && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
+        if (isAlive && !isMoved && cluster.world().parameters().silenceMs() > 0) {
+            sometimes.reached("live leader replaced on a suspicion");
+        } else if (isAlive && !isMoved && cluster.network().refusedBy(cluster.broker(leader.broker()).machine) < 2) {
             SimViolation violation = new SimViolation(
                     "L-11",
                     "a live leader was replaced: partition=" + model.partition + ", before=[" + before + "], next=["

@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.log.LogConfig;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
@@ -36,6 +37,7 @@ import java.util.SplittableRandom;
  * @param hasShortIo whether reads and writes may be short (F17)
  * @param ignoresCase whether the disks are case-insensitive (F23)
  * @param lossy whether power may fail on any machine; half of these runs also allow unclean elections
+ * @param silenceMs how long a broker may be silent before it is suspected; 0 for no limit
  * @param sizes the broker's buffer sizes
  */
 record Parameters(
@@ -69,6 +71,7 @@ record Parameters(
         boolean hasShortIo,
         boolean ignoresCase,
         boolean lossy,
+        int silenceMs,
         Sizes sizes) {
     private static final int PIECE_BYTES = 64 * 1024;
 
@@ -111,12 +114,13 @@ record Parameters(
                 new SplittableRandom(seed ^ 0x5eed0065L).nextInt(6) == 0,
                 new SplittableRandom(seed ^ 0x5eed0066L).nextInt(4) == 0,
                 new SplittableRandom(seed ^ 0x5eed000aL).nextInt(8) == 0,
+                pick(new SplittableRandom(seed ^ 0x5eed0067L), 0, 0, 0, 0, 0, 0, 0, 0, 200, 500),
                 Sizes.of(seed));
     }
 
     /** The parameters that a scenario can choose besides the sizes of the cluster and topic. */
-    record Modes(boolean fsynced, boolean continues, int lanes) {
-        static final Modes DEFAULT = new Modes(false, false, 1);
+    record Modes(boolean fsynced, boolean continues, int lanes, int silenceMs) {
+        static final Modes DEFAULT = new Modes(false, false, 1, 0);
     }
 
     /** Returns ordinary, fixed parameters. */
@@ -160,6 +164,7 @@ record Parameters(
                 false,
                 false,
                 false,
+                modes.silenceMs(),
                 Sizes.USUAL);
     }
 
@@ -170,6 +175,14 @@ record Parameters(
 
     Duration sessionTtl() {
         return Duration.ofMillis(sessionTtlMs);
+    }
+
+    /** In a cluster of five, one broker has a longer limit and one has none. */
+    Duration silenceMax(int broker) {
+        if (silenceMs == 0 || broker == 5) {
+            return LogConfig.FOREVER;
+        }
+        return Duration.ofMillis(brokers == 5 && broker == 4 ? 2L * silenceMs : silenceMs);
     }
 
     Duration replicaLagMax() {

@@ -20,6 +20,9 @@ import java.lang.annotation.Target;
     /** The number of lanes that brokers with odd ids start with. */
     int lanes() default 1;
 
+    /** How long a broker may be silent before it is suspected; 0 for no limit. */
+    int silenceMs() default 0;
+
     /** Whether the topic is FSYNCED. */
     boolean fsynced() default false;
 
