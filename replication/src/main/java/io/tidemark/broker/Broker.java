@@ -6,6 +6,7 @@ import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.image.Endpoint;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.Principal;
@@ -190,6 +191,33 @@ public final class Broker implements AutoCloseable {
      */
     public Optional<String> httpAddress() {
         return lifecycle.http().map(BrokerHttp::address);
+    }
+
+    /** Returns the URI of the coordination store in use: the configured one, or the target of a live move. */
+    public String coordination() {
+        return lifecycle.moves().currentUri();
+    }
+
+    /**
+     * Gives this broker its credentials for the target of a later live move, instead of {@link
+     * BrokerConfig#coordinationNextFile}. They are used only for exactly this URI, and are not stored.
+     */
+    public void nextCoordinationSecurity(String uri, CoordinationSecurity security) {
+        lifecycle.moves().stores().setNext(uri, security);
+    }
+
+    /**
+     * Moves the whole cluster's metadata to another store while it keeps serving. This also works for a broker with
+     * {@code local:}, which other brokers can join afterwards. Returns about one session timeout after the move, when
+     * the brokers have left the old store. After a crash, repeat the call.
+     *
+     * @param uri an unused path of a ZooKeeper or etcd service, or one that this cluster was moved out of
+     * @param security this broker's credentials for it; other brokers use their own
+     * @throws IllegalArgumentException if the URI is invalid or its back end is not on the class path
+     * @throws IllegalStateException if the move fails; the message says which store the cluster uses
+     */
+    public void moveCoordination(String uri, CoordinationSecurity security) {
+        lifecycle.moves().run(uri, security);
     }
 
     /**

@@ -170,6 +170,12 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.COORDINATION_SECURITY.get(values.byName);
     }
 
+    /** Returns the file with the credentials and TLS settings for the target of a live move. */
+    public Path coordinationNextFile() {
+        Path file = BrokerSetting.COORDINATION_NEXT_FILE.get(values.byName);
+        return file.toString().isEmpty() ? dataDirectory().resolve(NextCoordinationFile.NAME) : file;
+    }
+
     /** Returns the security settings for connections with clients and other brokers. */
     public SecurityConfig security() {
         return BrokerSetting.SECURITY.get(values.byName);
@@ -497,6 +503,15 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder coordinationSecurity(CoordinationSecurity value) {
             return set(BrokerSetting.COORDINATION_SECURITY, value);
+        }
+
+        /**
+         * Sets the file with the URI, credentials and TLS settings for the target of a live move. It has the {@code
+         * coordination} keys of a broker's configuration, is read at each move, and need not exist. Default: {@code
+         * coordination-next.properties} in the data directory. Key: {@code coordination.next.file}.
+         */
+        public Builder coordinationNextFile(Path value) {
+            return set(BrokerSetting.COORDINATION_NEXT_FILE, value);
         }
 
         /**

@@ -8,9 +8,7 @@ import io.tidemark.broker.internal.ProtocolListenerProvider;
 import io.tidemark.broker.internal.http.BrokerHttp;
 import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
-import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.JvmFlags;
@@ -57,7 +55,7 @@ final class BrokerLifecycle {
     private final BrokerMonitor monitor;
     private final NanoClock nanoClock = SystemDependencies.nanoClock();
     private BrokerConfig config;
-    private @Nullable Coordination ownCoordination;
+    private final StoreClients stores;
     private @Nullable LogStore store;
     private BrokerSecurity security = BrokerSecurity.none();
     private @Nullable RunningAgent securityThread;
@@ -77,6 +75,7 @@ final class BrokerLifecycle {
     BrokerLifecycle(BrokerConfig config, BrokerMonitor monitor) {
         this.monitor = monitor;
         this.config = config;
+        stores = new StoreClients(config, guarded(this::coordinationThrew));
         loaders = new LoaderThreads(BrokerAgents.threadName(config, "loader"), config.lanes());
         invoker = config.threading() == ThreadingMode.INVOKER ? new HostInvoker(config.brokerId(), nanoClock) : null;
     }
@@ -100,7 +99,7 @@ final class BrokerLifecycle {
             http.start();
         }
         InboundLimits limits = SystemDependencies.inboundLimits(config);
-        BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits);
+        BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
@@ -205,6 +204,10 @@ final class BrokerLifecycle {
         return Optional.ofNullable(http);
     }
 
+    CoordinationMove moves() {
+        return new CoordinationMove(config, Objects.requireNonNull(agents), stores, security, invoker);
+    }
+
     List<LaneAgent> lanes() {
         BrokerAgents current = agents;
         return current == null ? List.of() : current.lanes();
@@ -291,10 +294,7 @@ final class BrokerLifecycle {
         } else if (opened != null) {
             step("abandon the logs", () -> loaders.closeLogs(opened::abandon));
         }
-        Coordination coordination = ownCoordination;
-        if (coordination != null) {
-            step("close the coordination client", () -> done(coordination::close));
-        }
+        step("close the coordination client", () -> done(stores::closeAll));
         http().ifPresent(server -> step("stop the HTTP server", () -> done(server::close)));
     }
 
@@ -313,11 +313,8 @@ final class BrokerLifecycle {
             throw new BrokerStartException(String.valueOf(unusable.getMessage()), unusable);
         }
         boolean hasPeers = !config.coordination().startsWith("local:");
-        if (hasPeers && !security.admitsAnonymous() && !security.hasIdentity()) {
-            throw new BrokerStartException(
-                    "brokers that require authentication would reject each other; set sasl.username"
-                            + " and its password with a SASL protocol, or ssl.client.auth,"
-                            + " or security.allow.anonymous=true");
+        if (hasPeers && CoordinationMove.wouldRejectPeers(security)) {
+            throw new BrokerStartException(CoordinationMove.PEERS_REJECTED);
         }
         if (hasPeers) {
             security.warnIfNotABroker();
@@ -334,14 +331,7 @@ final class BrokerLifecycle {
 
     private Coordination openCoordination(String uri) {
         try {
-            Coordination opened = Coordinations.open(
-                    uri,
-                    config.coordinationSecurity()
-                            .applyTo(CoordinationConfig.builder().clientName(threadName("coordination")))
-                            .callbackErrorHandler(guarded(this::coordinationThrew))
-                            .build());
-            ownCoordination = opened;
-            return opened;
+            return stores.open(uri, config.coordinationSecurity());
         } catch (IllegalArgumentException | CoordinationException rejected) {
             throw new BrokerStartException(String.valueOf(rejected.getMessage()), rejected);
         }

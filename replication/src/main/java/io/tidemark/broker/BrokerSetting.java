@@ -53,6 +53,8 @@ record BrokerSetting<T>(
     static final BrokerSetting<String> COORDINATION = text("coordination", "coordination", "");
     static final BrokerSetting<CoordinationSecurity> COORDINATION_SECURITY =
             withoutKey("coordinationSecurity", CoordinationSecurity.none());
+    static final BrokerSetting<Path> COORDINATION_NEXT_FILE =
+            of("coordinationNextFile", "coordination.next.file", Path.of(""), Path::of);
     static final BrokerSetting<SecurityConfig> SECURITY = withoutKey("security", SecurityConfig.none());
     static final BrokerSetting<String> HOST = text("host", "host", "127.0.0.1");
     static final BrokerSetting<String> ADVERTISED_HOST = text("advertisedHost", "advertised.host", "");

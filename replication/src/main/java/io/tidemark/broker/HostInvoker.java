@@ -69,8 +69,12 @@ final class HostInvoker {
         return future.get(0, TimeUnit.NANOSECONDS);
     }
 
+    boolean isOwner() {
+        return Thread.currentThread() == owner;
+    }
+
     void requireOwner(String what) {
-        if (Thread.currentThread() != owner) {
+        if (!isOwner()) {
             throw new IllegalStateException("an INVOKER broker must be started, invoked and closed by one thread:"
                     + " brokerId=" + brokerId + ", startedBy=" + owner.getName() + ", " + what + "By="
                     + Thread.currentThread().getName());

@@ -54,7 +54,8 @@ final class SystemDependencies {
     }
 
     /** Returns the real clocks, network and file system. */
-    static BrokerAgents.Dependencies ofBroker(BrokerConfig config, BrokerSecurity security, InboundLimits limits) {
+    static BrokerAgents.Dependencies ofBroker(
+            BrokerConfig config, BrokerSecurity security, InboundLimits limits, StoreClients stores) {
         return new BrokerAgents.Dependencies(
                 nanoClock(),
                 epochClock(),
@@ -63,7 +64,8 @@ final class SystemDependencies {
                 LogStore::open,
                 LaneLimits.defaults(),
                 FetchConfig.defaults(),
-                security);
+                security,
+                stores);
     }
 
     /** Makes outbound connections log in as the broker, if it has a login. */

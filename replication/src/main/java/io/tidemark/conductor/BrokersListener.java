@@ -15,6 +15,9 @@ record BrokersListener(
         implements BrokersWatch.Events {
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
+        view.registrations().keySet().stream()
+                .filter(broker -> !registered.containsKey(broker))
+                .forEach(plane::peerFailed);
         view.brokers(registered);
         log.changes().brokersChanged();
         lanes.sendBrokers(view);

@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerProfile;
+import io.tidemark.conductor.session.StoreSwitch;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.Coordination;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name of the agent and its thread
  * @param coordination not closed by the conductor
+ * @param stores where the requests to {@code coordination} end up
  * @param epochClock used for tombstones, never for leases
  * @param random used for placements, ids and retry jitter
  * @param counters the counters of the lanes
@@ -29,6 +31,7 @@ public record ConductorContext(
         String name,
         Identity identity,
         Coordination coordination,
+        StoreSwitch stores,
         TransportFactory transports,
         MaintenanceAgent maintenance,
         NanoClock nanoClock,

@@ -12,6 +12,7 @@ import io.tidemark.conductor.failure.FailureDetector;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.ControlledShutdown;
+import io.tidemark.conductor.session.MoveParticipant;
 import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Watch;
@@ -53,6 +54,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final FailureDetector detector;
     private final Incarnations incarnations;
     private final BrokerSession session;
+    private final MoveParticipant moves;
     private final ControlledShutdown shutdown;
     private final ClusterThrottle throttle;
     private final ControlRequests requests;
@@ -90,18 +92,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         proposals =
                 new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
 
-        ControllerContext controllerContext = new ControllerContext(
-                coordination,
-                queue,
-                view,
-                context.controller(),
-                context.random(),
-                transport,
-                handshakes,
-                context.epochClock(),
-                self.isDeletionAllowed());
         controller = new ControllerDriver(
-                brokerId, controllerContext, new ControllerListener(this, metadata, roles, disk, log));
+                brokerId, newControllerContext(handshakes), new ControllerListener(this, metadata, roles, disk, log));
         FailureListener failures = new FailureListener(this, lanes, log);
         detector = new FailureDetector(
                 transport,
@@ -119,6 +111,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 profile,
                 context.random(),
                 new SessionListener(this, incarnations, rollbacks, transport, handshakes, onRejected));
+        moves = new MoveParticipant(
+                context.stores(), coordination, session, queue, new MoveListener(this, incarnations, rollbacks));
         shutdown = new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, this);
 
         throttle = new ClusterThrottle(context, queue, log);
@@ -128,6 +122,20 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 new RequestTargets(this, state, lanes, roles, metadata, controller, detector, throttle));
         brokersWatch = BrokersWatch.open(
                 coordination, brokerId, queue, new BrokersListener(this, view, lanes, controller, log));
+    }
+
+    private ControllerContext newControllerContext(Handshakes handshakes) {
+        ConductorContext context = state.context();
+        return new ControllerContext(
+                coordination,
+                state.queue(),
+                state.view(),
+                context.controller(),
+                context.random(),
+                transport,
+                handshakes,
+                context.epochClock(),
+                context.identity().isDeletionAllowed());
     }
 
     private MetadataApplier newMetadataApplier(int brokerId, MaintenanceAgent disk) {
@@ -153,6 +161,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         int count = shutdown.tick(nowNs);
         if (isServing) {
             count += laneWatchdog.tick(session, nowNs);
+            count += moves.tick(nowNs);
             count += proposals.tick(nowNs);
             count += controller.tick(nowNs);
             count += detector.tick(nowNs);
@@ -214,6 +223,11 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         detector.connectionLost(broker, incarnation, nowNs);
     }
 
+    /** Aborts a live move of the metadata, if there is one, because it would delay the failover. */
+    void peerFailed(int broker) {
+        moves.abort("has found that broker " + broker + " has failed");
+    }
+
     /** Ends the incarnation. The broker then registers again. */
     void loseRegistration(String reason) {
         session.lose(reason);
@@ -233,6 +247,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     @Override
     public void leaving() {
         log.leaving();
+        moves.abort("is shutting down");
         proposals.registration(null);
         controller.stopCampaigning();
     }
@@ -261,6 +276,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     @Override
     public void close() {
         controller.lost("the conductor is stopping");
+        moves.close();
         metadata.close();
         brokersWatch.close();
         throttle.close();

@@ -9,6 +9,7 @@ record FailureListener(ControlPlane plane, Lanes lanes, ConductorEventLogger log
     @Override
     public void peerDead(int broker, long incarnation) {
         log.changes().probeFailed(broker, incarnation, plane.nowNs());
+        plane.peerFailed(broker);
         lanes.broadcast(lane -> lane.peerDead(broker, incarnation));
     }
 

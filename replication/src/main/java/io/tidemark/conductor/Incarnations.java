@@ -29,6 +29,14 @@ record Incarnations(
         controller.registered(registration, nowNs);
     }
 
+    /** The metadata has moved. The lanes keep their roles, and everything that holds a version reads it again. */
+    void continueInNewStore(Registration renewed, long nowNs) {
+        state.lease().begin(renewed.session(), renewed.self().incarnation());
+        proposals.renew(renewed);
+        metadata.read();
+        controller.storeChanged(renewed, nowNs);
+    }
+
     /** The session has expired: metadata writes stop, but the lanes keep their roles. */
     void lapse(String reason) {
         state.log().lapsed(reason);

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -96,6 +97,16 @@ final class IsrProposals {
         open.clear();
     }
 
+    /**
+     * The incarnation continues in another store. Open proposals stay: each conflicts there, and reading the state back
+     * tells its lane whether it was written before the move.
+     */
+    void renew(Registration moved) {
+        if (registration != null) {
+            registration = moved;
+        }
+    }
+
     void propose(PartitionId id, PartitionState proposed, long now) {
         nowNs = now;
         Registration self = registration;
@@ -115,7 +126,7 @@ final class IsrProposals {
             events.decided(id, proposed, IsrOutcome.CONFLICT, state);
             return;
         }
-        Proposal proposal = new Proposal(self, known, proposed, new Backoff(RETRY_MIN_NS, RETRY_MAX_NS, random));
+        Proposal proposal = new Proposal(known, proposed, new Backoff(RETRY_MIN_NS, RETRY_MAX_NS, random));
         open.put(id, proposal);
         attempt(proposal);
     }
@@ -178,7 +189,7 @@ final class IsrProposals {
     }
 
     private void write(Proposal proposal, List<Guard> joinerGuards) {
-        Registration self = proposal.self;
+        Registration self = Objects.requireNonNull(registration);
         int broker = self.broker().broker();
         Txn.Builder txn = Txn.builder()
                 .update(proposal.key(), MetadataJson.encode(proposal.next), proposal.from.expected())
@@ -285,7 +296,6 @@ final class IsrProposals {
     private record Guard(Key key, Version version) {}
 
     private static final class Proposal {
-        private final Registration self;
         private final StoredPartition from;
         private final PartitionState proposed;
         private final Backoff backoff;
@@ -296,8 +306,7 @@ final class IsrProposals {
         private boolean isWaiting;
         private long retryNs;
 
-        private Proposal(Registration self, StoredPartition from, PartitionState proposed, Backoff backoff) {
-            this.self = self;
+        private Proposal(StoredPartition from, PartitionState proposed, Backoff backoff) {
             this.from = from;
             this.proposed = proposed;
             this.backoff = backoff;

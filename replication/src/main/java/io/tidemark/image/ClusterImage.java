@@ -196,7 +196,7 @@ public final class ClusterImage {
         }
 
         private static boolean isNewerOrEqual(Optional<VersionedState> known, VersionedState state) {
-            return known.isPresent() && !state.state().isNewerThan(known.get().state());
+            return known.isPresent() && !state.isNewerThan(known.get());
         }
     }
 }

@@ -2,6 +2,7 @@ package io.tidemark.metadata;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
 import io.tidemark.image.GrowthScope;
@@ -19,6 +20,7 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * mistyped or out-of-range field causes a {@link MetadataFormatException}. Decoders use the key only in messages.
  */
 public final class MetadataJson {
-    private static final JsonFactory FACTORY = new JsonFactory();
+    static final JsonFactory FACTORY = new JsonFactory();
     private static final String NO_TOPIC = "{\"deletedTopicId\":\"";
     private static final int HEX = 16;
 
@@ -240,6 +242,12 @@ public final class MetadataJson {
         return Long.toString(number).getBytes(StandardCharsets.US_ASCII);
     }
 
+    /** Decodes a counter, which is 0 while its key is absent. */
+    public static long numberOf(Optional<Entry> stored) {
+        return stored.map(entry -> decodeNumber(entry.key().path(), entry.value()))
+                .orElse(0L);
+    }
+
     public static long decodeNumber(String key, byte[] value) {
         String text = new String(value, StandardCharsets.UTF_8).strip();
         long number;
@@ -275,7 +283,7 @@ public final class MetadataJson {
         }
     }
 
-    private static void writeBrokers(JsonGenerator json, String name, List<Integer> brokers) throws IOException {
+    static void writeBrokers(JsonGenerator json, String name, List<Integer> brokers) throws IOException {
         json.writeArrayFieldStart(name);
         for (int broker : brokers) {
             json.writeNumber(broker);

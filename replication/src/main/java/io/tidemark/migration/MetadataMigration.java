@@ -1,6 +1,10 @@
 package io.tidemark.migration;
 
+import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreMarker;
+import io.tidemark.move.LiveMove;
+import io.tidemark.move.MoveSteps;
+import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -36,7 +40,9 @@ public final class MetadataMigration {
         StoreContents target = to.read();
         boolean sameCluster = target.clusterId().equals(source.clusterId());
         Optional<String> unfinishedMove = target.marker()
-                .filter(marker -> sameCluster && !marker.moved())
+                .filter(marker -> sameCluster && marker.kind() == StoreMarker.Kind.IMPORTING)
+                // Brokers must not take the markers of this move for those of an aborted live one.
+                .filter(marker -> !marker.isLive() || source.marker().isPresent())
                 .map(StoreMarker::operation)
                 .filter(operation -> !operation.equals(SnapshotWriter.IMPORT));
 
@@ -59,12 +65,12 @@ public final class MetadataMigration {
 
         // The target comes first: if it is not writable or cannot hold the keys, the source stays usable.
         String operation = unfinishedMove.orElseGet(() -> UUID.randomUUID().toString());
-        StoreFence fence =
-                StoreFence.install(to, target, new StoreMarker(false, clusterId, operation, from.toString()));
+        StoreFence fence = StoreFence.install(
+                to, target, new StoreMarker(StoreMarker.Kind.IMPORTING, clusterId, operation, from.toString()));
         options.report("reserved " + to);
         SnapshotWriter writer = new SnapshotWriter(to, fence, options);
         writer.copy(snapshot);
-        StoreFence.install(from, source, new StoreMarker(true, clusterId, operation, to.toString()));
+        StoreFence.install(from, source, new StoreMarker(StoreMarker.Kind.MOVED, clusterId, operation, to.toString()));
         options.report("brokers can no longer use " + from);
 
         // A broker may have started and stopped between the first read and the fence.
@@ -73,6 +79,59 @@ public final class MetadataMigration {
         MetadataSnapshot moved = latest.snapshot();
         writer.write(moved);
         return moved;
+    }
+
+    /**
+     * Moves a running cluster to another store. No broker restarts and no leader changes; only metadata writes pause
+     * briefly. Returns about one session timeout after the move, when the brokers have left the source.
+     *
+     * <p>Brokers connect to the URI or name of {@code to}, with their own credentials for it. A dry run asks each
+     * running broker whether it can. For a broker with {@code local:}, use {@code Broker.moveCoordination}.
+     *
+     * @param from the store that the brokers use
+     * @param to an empty store, or one that this cluster was moved out of
+     * @param options dry run and progress
+     * @return the metadata in the target, or in a dry run that in the source
+     * @throws MigrationException if a store is not as required, a broker aborts the move, or a request fails
+     */
+    public static MetadataSnapshot moveLive(MetadataStore from, MetadataStore to, MigrationOptions options) {
+        if (from.isAbsent() || to.isAbsent()) {
+            throw new MigrationException("a live move needs a source that exists, and a ZooKeeper or etcd target:"
+                    + " from=" + from + ", to=" + to);
+        }
+        from.await(to, (source, target) -> {
+            LiveMove move = new LiveMove(source, target, new SecureRandom(), options::report);
+            return (options.dryRun() ? move.check() : move.run()).thenApply(done -> true);
+        });
+        return (options.dryRun() ? from : to).read().snapshot();
+    }
+
+    /**
+     * Aborts a live move that is not committed yet. The cluster keeps using the source. The target keeps a copy that
+     * brokers do not use, and that a later move continues from.
+     *
+     * @param from the source of the move
+     * @param options dry run and progress
+     * @return whether a move was in progress
+     * @throws MigrationException if the move is committed, or a request fails
+     */
+    public static boolean abortLiveMove(MetadataStore from, MigrationOptions options) {
+        Optional<MoveRecord> before = from.isAbsent() ? Optional.empty() : from.await(MoveSteps::record);
+        boolean isInProgress = before.isPresent() && !before.get().phase().isFinal();
+        if (isInProgress) {
+            options.report("the move to " + before.get().target() + " is in phase "
+                    + before.get().phase());
+        }
+        if (isInProgress && !options.dryRun()) {
+            from.await(source -> MoveSteps.abort(source, "an operator has aborted it"));
+        }
+        StoreContents after = from.read();
+        after.marker().filter(StoreMarker::moved).ifPresent(marker -> {
+            throw new MigrationException("the move is committed and cannot be aborted: store=" + from + ", movedTo="
+                    + marker.peer() + "; repeat the move to finish it, and then move back");
+        });
+        SnapshotValidator.checkClusterId(after.snapshot().clusterId());
+        return isInProgress;
     }
 
     /**

@@ -1,40 +1,24 @@
 package io.tidemark.migration;
 
-import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.Key;
-import io.tidemark.coordination.Listing;
-import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
-import io.tidemark.coordination.Watch;
-import io.tidemark.coordination.WatchListener;
-import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.move.Store;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A coordination store as the source or target of a {@link MetadataMigration}. Not thread-safe. */
 public final class MetadataStore implements AutoCloseable {
-    private static final int PROBE_INTERVAL_S = 5;
-    private static final int PROBES_MAX = 120;
-
     private final String name;
     private final Supplier<Coordination> opener;
     private final boolean ownsClient;
@@ -96,60 +80,32 @@ public final class MetadataStore implements AutoCloseable {
 
     /** Reads all Tidemark keys. The result is one point in time only if no broker is running. */
     StoreContents read() {
-        SortedMap<Key, Entry> entries = new TreeMap<>();
-        if (client != null) {
-            // The linearizable read also brings a lagging server up to date before the watches read from it.
-            Optional<Entry> before = readClusterId();
-            for (Key root : StoreContents.ROOTS) {
-                readSubtree(root).entries().forEach(entry -> entries.put(entry.key(), entry));
-            }
-            if (!before.equals(readClusterId())) {
-                throw changedConcurrently(MetadataKeys.CLUSTER_ID);
-            }
-        }
-        return new StoreContents(name, entries);
-    }
-
-    private Optional<Entry> readClusterId() {
-        return await(client().get(MetadataKeys.CLUSTER_ID, ReadMode.LINEARIZABLE));
-    }
-
-    /** Uses a watch because {@link Coordination#list} is not recursive. */
-    private Listing readSubtree(Key root) {
-        CompletableFuture<Listing> first = new CompletableFuture<>();
-        WatchListener listener = new WatchListener() {
-            @Override
-            public void onSnapshot(Listing state) {
-                first.complete(state);
-            }
-
-            @Override
-            public void onChanges(List<Change> changes, long revision) {}
-        };
-        try (Watch watch = client().watch(root, listener)) {
-            for (int i = 0; i < PROBES_MAX; i++) {
-                try {
-                    watch.ready().toCompletableFuture().get(PROBE_INTERVAL_S, TimeUnit.SECONDS);
-                    return first.get();
-                } catch (TimeoutException slow) {
-                    // A watch has no deadline. This read fails if the service has become unreachable.
-                    var unused = readClusterId();
-                }
-            }
-        } catch (ExecutionException | InterruptedException e) {
-            throw failed(e);
-        }
-        throw new MigrationException(
-                "reading timed out: store=" + name + ", key=" + root + "; check the service and run the command again");
+        return new StoreContents(name, client == null ? new TreeMap<>() : await(Store::readAll));
     }
 
     /** Commits a transaction; a conflict is a failure. */
     TxnResult.Committed commit(Txn txn) {
-        TxnResult result = await(client().commit(txn));
-        if (result instanceof TxnResult.Conflict conflict) {
-            throw changedConcurrently(txn.ops().get(conflict.opIndex()).key());
-        }
-        return (TxnResult.Committed) result;
+        return await(requests -> requests.commit(txn));
+    }
+
+    /** Runs an operation on this store to its end. */
+    <T> T await(Function<Store, CompletableFuture<T>> operation) {
+        return await(this, (requests, same) -> operation.apply(requests));
+    }
+
+    /** Runs an operation on this store and another one to its end. */
+    <T> T await(MetadataStore other, BiFunction<Store, Store, CompletableFuture<T>> operation) {
+        CallingThread thread = new CallingThread();
+        return thread.await(operation.apply(requests(thread), other.requests(thread)), name);
+    }
+
+    private Store requests(CallingThread thread) {
+        return new Store(name, client(), thread, Store.Timer.SYSTEM);
+    }
+
+    /** Returns whether reading needs no client, because this is a local store without files. */
+    boolean isAbsent() {
+        return client == null;
     }
 
     private Coordination client() {
@@ -157,30 +113,6 @@ public final class MetadataStore implements AutoCloseable {
             client = opener.get();
         }
         return client;
-    }
-
-    private <T> T await(CompletionStage<T> call) {
-        try {
-            return call.toCompletableFuture().get();
-        } catch (ExecutionException | InterruptedException e) {
-            throw failed(e);
-        }
-    }
-
-    private MigrationException failed(Exception failure) {
-        if (failure instanceof InterruptedException) {
-            Thread.currentThread().interrupt();
-            return new MigrationException("interrupted: store=" + name + "; run the command again", failure);
-        }
-        Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
-        return new MigrationException(
-                "a request failed: store=" + name + ": " + cause.getMessage() + "; it is safe to run the command again",
-                cause);
-    }
-
-    private MigrationException changedConcurrently(Key key) {
-        return new MigrationException("the store changed during the operation: store=" + name + ", key=" + key
-                + "; stop all brokers and other metadata commands, then run the command again");
     }
 
     /** Closes the client if {@link #open} created it. */

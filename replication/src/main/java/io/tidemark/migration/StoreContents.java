@@ -4,7 +4,10 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
+import io.tidemark.move.Store;
+import io.tidemark.move.StoreCopy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,17 +16,8 @@ import java.util.TreeMap;
 
 /** The Tidemark keys read from the named store, with their versions, including ephemeral keys and any fence. */
 record StoreContents(String store, SortedMap<Key, Entry> entries) {
-    /** The subtrees that brokers use. Other keys may belong to the host application and are never touched. */
-    static final List<Key> ROOTS = List.of(
-            MetadataKeys.CLUSTER_ID.parent(),
-            MetadataKeys.BROKER_IDS.parent(),
-            MetadataKeys.ADMIN,
-            MetadataKeys.CONTROLLER,
-            MetadataKeys.CONTROLLER_EPOCH,
-            MetadataKeys.PRODUCER_IDS);
-
     static boolean covers(Key key) {
-        return ROOTS.stream().anyMatch(root -> root.equals(key) || root.isAncestorOf(key));
+        return StoreKeys.ROOTS.stream().anyMatch(root -> root.equals(key) || root.isAncestorOf(key));
     }
 
     Optional<Entry> find(Key key) {
@@ -31,13 +25,12 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
     }
 
     Optional<StoreMarker> marker() {
-        return find(MetadataKeys.CLUSTER_ID).map(Entry::valueText).flatMap(StoreMarker::parse);
+        return StoreMarker.of(find(MetadataKeys.CLUSTER_ID));
     }
 
     /** The real cluster id, also of a fenced store. */
     Optional<String> clusterId() {
-        return marker().map(StoreMarker::clusterId)
-                .or(() -> find(MetadataKeys.CLUSTER_ID).map(Entry::valueText));
+        return find(MetadataKeys.CLUSTER_ID).map(StoreMarker::clusterIdOf);
     }
 
     /** Whether nothing would be overwritten. A rejected broker of an earlier version leaves an unused cluster id. */
@@ -57,11 +50,13 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
     Map<Key, byte[]> values() {
         Map<Key, byte[]> values = new TreeMap<>();
         for (Entry entry : entries.values()) {
-            if (entry.ownerSessionId().isEmpty() && !StoreFence.KEYS.contains(entry.key())) {
+            if (StoreCopy.isCopied(entry)) {
                 values.put(entry.key(), entry.value());
             }
         }
-        StoreFence.controllerEpoch(this).ifPresent(epoch -> values.put(MetadataKeys.CONTROLLER_EPOCH, epoch));
+        find(MetadataKeys.CONTROLLER_EPOCH)
+                .flatMap(StoreMarker::epochOf)
+                .ifPresent(epoch -> values.put(MetadataKeys.CONTROLLER_EPOCH, epoch));
         return values;
     }
 
@@ -78,11 +73,6 @@ record StoreContents(String store, SortedMap<Key, Entry> entries) {
 
     /** Adds a write that succeeds only if the key is still as it was read. */
     void put(Txn.Builder txn, Key key, byte[] value) {
-        Entry old = entries.get(key);
-        if (old == null) {
-            txn.create(key, value);
-        } else {
-            txn.update(key, value, old.version());
-        }
+        Store.put(txn, key, value, entries.get(key));
     }
 }

@@ -41,6 +41,7 @@ import java.util.concurrent.ThreadLocalRandom;
             "io.tidemark.metadata",
             "io.tidemark.metrics",
             "io.tidemark.migration",
+            "io.tidemark.move",
             "io.tidemark.partition",
             "io.tidemark.pipeline",
             "io.tidemark.security",
@@ -106,6 +107,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.client..",
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
+                    "io.tidemark.move..",
                     "io.tidemark.security..")
             .should()
             .dependOnClassesThat()
@@ -235,6 +237,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.conductor..",
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
+                    "io.tidemark.move..",
                     "io.tidemark.coordination..")
             .and()
             .haveNameNotMatching(".*\\.BrokerAddresses(\\$.*)?")
@@ -296,6 +299,7 @@ class ReplicationArchitectureTest {
             .resideInAnyPackage(
                     "io.tidemark.metadata..",
                     "io.tidemark.migration..",
+                    "io.tidemark.move..",
                     "io.tidemark.wire..",
                     "io.tidemark.fetch..",
                     "io.tidemark.transport..")

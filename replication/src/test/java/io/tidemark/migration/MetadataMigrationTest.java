@@ -306,7 +306,7 @@ class MetadataMigrationTest {
     void shouldCoverEveryKeyThatBrokersUse() throws IllegalAccessException {
         for (Field field : MetadataKeys.class.getFields()) {
             if (field.get(null) instanceof Key key) {
-                assertTrue(StoreContents.covers(key), "add " + key + " to StoreContents.ROOTS");
+                assertTrue(StoreContents.covers(key), "add " + key + " to StoreKeys.ROOTS");
             }
         }
     }

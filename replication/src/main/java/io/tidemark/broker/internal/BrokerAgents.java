@@ -8,6 +8,8 @@ import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.conductor.ConductorContext;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.conductor.MaintenanceAgent;
+import io.tidemark.conductor.session.StoreOpener;
+import io.tidemark.conductor.session.StoreSwitch;
 import io.tidemark.controller.ControllerSettings;
 import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.controller.PartitionMemory;
@@ -23,6 +25,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
+import io.tidemark.move.Store;
 import io.tidemark.partition.LagLimit;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.pipeline.ConnectionHandoff;
@@ -54,6 +57,7 @@ public final class BrokerAgents {
     private final LogStore store;
     private final MemoryBudgets memory = new MemoryBudgets();
 
+    private final StoreSwitch stores;
     private final CountedCoordination coordination;
     private final MaintenanceAgent maintenance;
     private final ConductorAgent conductor;
@@ -69,7 +73,8 @@ public final class BrokerAgents {
             Stores stores,
             LaneLimits limits,
             FetchConfig fetch,
-            BrokerSecurity security) {}
+            BrokerSecurity security,
+            StoreOpener storeOpener) {}
 
     /** Opens or creates a data directory. */
     @FunctionalInterface
@@ -84,7 +89,8 @@ public final class BrokerAgents {
             Dependencies dependencies,
             ConductorObserver monitor) {
         this.store = store;
-        this.coordination = new CountedCoordination(coordination);
+        stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
+        this.coordination = new CountedCoordination(stores);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         portOverride = config.advertisedPort();
         long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
@@ -102,6 +108,7 @@ public final class BrokerAgents {
                 threadName(config, "conductor"),
                 identity(config, isContinuing),
                 this.coordination,
+                stores,
                 dependencies.transports(),
                 maintenance,
                 dependencies.nanoClock(),
@@ -143,6 +150,10 @@ public final class BrokerAgents {
                     dependencies.security())));
         }
         reportMemory(config);
+        passLogEventsToLanes();
+    }
+
+    private void passLogEventsToLanes() {
         // Only the lane that owns the log acts on this.
         store.onOwnerWork(log -> lanes.forEach(lane -> lane.proxy().logWork(log)));
         store.onCorruption((log, corruption) -> {
@@ -258,6 +269,11 @@ public final class BrokerAgents {
 
     public LogStore store() {
         return store;
+    }
+
+    /** Returns the coordination store in use. Thread-safe. */
+    public Store coordinationStore() {
+        return stores.current();
     }
 
     public MemoryBudgets memory() {

@@ -7,17 +7,26 @@ import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.MoveRecord;
+import io.tidemark.metadata.StoreKeys;
+import io.tidemark.metadata.StoreMarker;
 import io.tidemark.security.SecurityProtocol;
+import io.tidemark.text.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The brokers that a client connects to first.
@@ -26,6 +35,9 @@ import java.util.concurrent.ExecutionException;
  * @param clusterId that they must belong to; empty to take that of the first broker that replies
  */
 record BrokerAddresses(List<HostPort> addresses, String clusterId) {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerAddresses.class);
+    private static final int MARKERS_MAX = 8;
+
     /**
      * Parses a bootstrap list, or reads the registered brokers once from a coordination URI.
      *
@@ -35,7 +47,7 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
     static BrokerAddresses of(String target, ClientConfig config) {
         final String plain = withoutProtocols(target, config.security().protocol());
         return plain.contains("://") || plain.startsWith("local:")
-                ? registered(plain, config)
+                ? registered(plain, config, MARKERS_MAX)
                 : new BrokerAddresses(HostPort.parse(plain), "");
     }
 
@@ -55,7 +67,7 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
         return plain;
     }
 
-    private static BrokerAddresses registered(String uri, ClientConfig config) {
+    private static BrokerAddresses registered(String uri, ClientConfig config, int markersLeft) {
         // A coordination back end accepts 1 ms to 1 hour.
         final Duration timeout =
                 Duration.ofMillis(Math.max(1, Math.min(Duration.ofHours(1).toMillis(), timeoutMs(config))));
@@ -66,7 +78,8 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
                         .clientName("tidemark-client"))
                 .build();
         final List<HostPort> addresses = new ArrayList<>();
-        final String clusterId;
+        final Optional<Entry> clusterId;
+        final Optional<StoreMarker> marker;
         try (Coordination coordination = Coordinations.open(uri, times)) {
             for (Entry entry : coordination
                     .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
@@ -77,12 +90,13 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
                         MetadataJson.decodeBroker(entry.key().toString(), entry.value());
                 addresses.add(new HostPort(broker.host(), broker.port()));
             }
-            clusterId = coordination
-                    .get(MetadataKeys.CLUSTER_ID, ReadMode.LINEARIZABLE)
-                    .toCompletableFuture()
-                    .get()
-                    .map(Entry::valueText)
-                    .orElse("");
+            clusterId = read(coordination, MetadataKeys.CLUSTER_ID);
+            marker = StoreMarker.of(clusterId);
+            if (marker.filter(StoreMarker::isFollowed).isPresent()) {
+                read(coordination, StoreKeys.MOVE).map(MoveRecord::decode).stream()
+                        .flatMap(move -> move.addresses().stream())
+                        .forEach(broker -> addresses.add(new HostPort(broker.host(), broker.port())));
+            }
         } catch (ExecutionException e) {
             throw unreachable(uri, config, String.valueOf(e.getCause()));
         } catch (CoordinationException e) {
@@ -91,10 +105,49 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
             Thread.currentThread().interrupt();
             throw unreachable(uri, config, "interrupted");
         }
-        if (addresses.isEmpty()) {
-            throw unreachable(uri, config, "no broker is registered");
+        final BrokerAddresses known = new BrokerAddresses(
+                addresses, clusterId.map(StoreMarker::clusterIdOf).orElse(""));
+        if (marker.isPresent() && marker.get().isFollowed()) {
+            return follow(uri, marker.get(), known, config, markersLeft);
         }
-        return new BrokerAddresses(addresses, clusterId);
+        if (addresses.isEmpty()) {
+            throw unreachable(uri, config, marker.map(StoreMarker::problem).orElse("no broker is registered"));
+        }
+        return known;
+    }
+
+    /**
+     * Prefers the current registrations to the addresses at the time of the move. A client's credentials are for the
+     * old store only, so a client that has some does not contact the new one.
+     */
+    private static BrokerAddresses follow(
+            String uri, StoreMarker marker, BrokerAddresses stored, ClientConfig config, int markersLeft) {
+        LOG.warn(
+                "the cluster's metadata is no longer in {}; connect to {} or to the brokers' addresses instead",
+                LogText.escape(uri),
+                LogText.escape(marker.peer()));
+        if (markersLeft > 0 && config.coordinationSecurity().equals(CoordinationSecurity.none())) {
+            try {
+                final BrokerAddresses current = registered(marker.peer(), config, markersLeft - 1);
+                if (current.clusterId().equals(stored.clusterId())) {
+                    return current;
+                }
+            } catch (BrokersUnreachableException | IllegalArgumentException unusable) {
+                LOG.debug("using the brokers' addresses at the time of the move", unusable);
+            }
+        }
+        if (stored.addresses().isEmpty()) {
+            throw unreachable(uri, config, marker.problem());
+        }
+        return stored;
+    }
+
+    private static Optional<Entry> read(Coordination coordination, Key key)
+            throws ExecutionException, InterruptedException {
+        return coordination
+                .get(key, ReadMode.LINEARIZABLE)
+                .toCompletableFuture()
+                .get();
     }
 
     private static BrokersUnreachableException unreachable(String uri, ClientConfig config, String cause) {

@@ -2,18 +2,15 @@ package io.tidemark.conductor.cluster;
 
 import io.tidemark.coordination.Version;
 import io.tidemark.image.TopicState;
+import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StateVersion;
 
 /** A partition state with its topic and its version in the coordination store. */
 public record StoredPartition(TopicState topic, PartitionId id, PartitionState state, StateVersion version) {
-    /** Compares by epochs, and by revision if they are equal, as after a manual edit. */
     boolean isNewerThan(StoredPartition other) {
-        if (state.isNewerThan(other.state)) {
-            return true;
-        }
-        return !other.state.isNewerThan(state) && version.modRevision() > other.version.modRevision();
+        return new VersionedState(state, version).isNewerThan(new VersionedState(other.state, other.version));
     }
 
     /** The version for a conditional write. */

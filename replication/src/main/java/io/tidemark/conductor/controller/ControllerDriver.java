@@ -77,6 +77,15 @@ public final class ControllerDriver {
         endTerm(reason);
     }
 
+    /** Ends the campaign or term in the old store, and campaigns in the new one unless the broker is leaving. */
+    public void storeChanged(Registration renewed, long now) {
+        boolean isCandidate = registration != null;
+        lost("the metadata was moved to another store");
+        if (isCandidate) {
+            registered(renewed, now);
+        }
+    }
+
     /** Stops campaigning. A current term continues. */
     public void stopCampaigning() {
         registration = null;
@@ -85,7 +94,7 @@ public final class ControllerDriver {
     }
 
     /** Ends the term and schedules another campaign. */
-    void superseded(String reason) {
+    public void superseded(String reason) {
         ActiveController current = active;
         if (current == null) {
             return;

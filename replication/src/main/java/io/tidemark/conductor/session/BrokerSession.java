@@ -2,6 +2,7 @@ package io.tidemark.conductor.session;
 
 import io.tidemark.conductor.cluster.Backoff;
 import io.tidemark.conductor.cluster.CoordinationCalls;
+import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
@@ -156,6 +157,11 @@ public final class BrokerSession {
     @Nullable
     public Registration registration() {
         return registration;
+    }
+
+    /** Replaces the registration with that of the same incarnation in another store. */
+    void renew(Registration moved) {
+        registration = moved;
     }
 
     /** Ends the incarnation if its key was deleted or replaced. Ignores revisions older than the registration. */
@@ -344,6 +350,11 @@ public final class BrokerSession {
         }
         String clusterId = found.clusterId().get().valueText();
         Optional<StoreMarker> marker = StoreMarker.parse(clusterId);
+        if (marker.isPresent() && (marker.get().isFollowed() || marker.get().kind() == StoreMarker.Kind.MOVING)) {
+            // The next attempt follows the marker, or finds the move aborted.
+            failed(current, new ConnectionLostException(marker.get().problem()));
+            return;
+        }
         if (marker.isPresent()) {
             reject(marker.get().problem());
             return;
@@ -358,9 +369,7 @@ public final class BrokerSession {
                 resolveExisting(current, with, clusterId, found);
                 return;
             }
-            long counted = found.incarnation()
-                    .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
-                    .orElse(0L);
+            long counted = MetadataJson.numberOf(found.incarnation());
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
             begin(current, with, clusterId, incarnation, found);
@@ -376,9 +385,7 @@ public final class BrokerSession {
                     + ", directoryClusterId=" + known.get() + ", storeClusterId=" + clusterId
                     + "; check the coordination URI and its path, or use another data directory";
         }
-        long epoch = found.controllerEpoch()
-                .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
-                .orElse(0L);
+        long epoch = MetadataJson.numberOf(found.controllerEpoch());
         if (epoch < found.knownEpoch()) {
             return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
                     + ", directoryEpoch=" + found.knownEpoch() + ", dataDirectory=" + profile.dataDirectory());
@@ -471,9 +478,7 @@ public final class BrokerSession {
 
     private void begin(int current, Session with, String clusterId, long incarnation, Found found) {
         firstIncarnation = Math.min(firstIncarnation, incarnation);
-        long checkpoint = found.checkpoint()
-                .map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
-                .orElse(0L);
+        long checkpoint = MetadataJson.numberOf(found.checkpoint());
         // A checkpoint is saved after the store has it, so a crash can miss one.
         boolean missedCheckpoints = checkpoint > found.knownCheckpoint().sequence() + 1;
         calls.then(

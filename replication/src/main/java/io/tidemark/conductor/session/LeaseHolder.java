@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Holds the lease that allows lanes to acknowledge writes. Written by the conductor, read by any thread. */
 public final class LeaseHolder {
     /** This fraction of the session timeout must remain, as a margin for late renewals. */
-    private static final int MARGIN_DIVISOR = 3;
+    static final int MARGIN_DIVISOR = 3;
 
     private volatile @Nullable Lease lease;
 

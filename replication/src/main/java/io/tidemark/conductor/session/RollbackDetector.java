@@ -67,15 +67,10 @@ public final class RollbackDetector {
 
     /** Returns the error message if a counter is below a value that the store confirmed before it was read. */
     static @Nullable String compare(Key key, Optional<Entry> found, long confirmed) {
-        long stored = numberOf(found);
+        long stored = MetadataJson.numberOf(found);
         return stored < confirmed
                 ? StoreRollback.message("key=" + key + ", stored=" + stored + ", expected=" + confirmed)
                 : null;
-    }
-
-    private static long numberOf(Optional<Entry> found) {
-        return found.map(entry -> MetadataJson.decodeNumber(entry.key().path(), entry.value()))
-                .orElse(0L);
     }
 
     /** The broker has registered, or the metadata of one of its replicas has changed. */
@@ -143,7 +138,7 @@ public final class RollbackDetector {
         } else if (isChanged) {
             write(
                     current,
-                    Math.max(confirmed, numberOf(found)) + 1,
+                    Math.max(confirmed, MetadataJson.numberOf(found)) + 1,
                     found.map(Entry::version).orElse(null));
         } else {
             finished(true);

@@ -140,7 +140,8 @@ final class SimBroker {
                     (path, storeConfig) -> LogStore.open(path, storeConfig, files, epochClock, nanoClock),
                     world.parameters().sizes().limits(),
                     world.parameters().sizes().fetch(),
-                    BrokerSecurity.none());
+                    BrokerSecurity.none(),
+                    new OnlyStore());
             broker = new BrokerAgents(
                     config,
                     BrokerAgents.openStore(config, dependencies),

@@ -8,20 +8,34 @@ import io.tidemark.tools.cli.Subcommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code tidemark metadata move}. */
 @Command(
         name = "move",
         description = {
-            "Moves the metadata of a stopped cluster to another coordination store.",
-            "The source rejects brokers afterwards. If the command is interrupted, run it again."
+            "Moves the metadata of a cluster to another coordination store.",
+            "With --live the brokers keep running; without it they must be stopped. If the command is interrupted,"
+                    + " run it again."
         },
-        footerHeading = "%nExample:%n",
-        footer = "  tidemark metadata move --from zk://zk1:2181/tidemark --to etcd://etcd1:2379/tidemark")
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  tidemark metadata move --live --from zk://zk1:2181/t --to etcd://e1:2379/t",
+            "  tidemark metadata move --abort --from zk://zk1:2181/t"
+        })
 final class MoveCommand extends Subcommand implements Runnable {
     private final StoreOptions from = new StoreOptions("--from-", "--from");
-    private final StoreOptions to = new StoreOptions("--to-", "--to");
+    private final StoreOptions to = new StoreOptions("--to-", "--to").optional();
+
+    @Option(
+            names = "--live",
+            description = "Move while the brokers run. They connect to --to as it is written. With --dry-run, each"
+                    + " checks that it can.")
+    private boolean isLive;
+
+    @Option(names = "--abort", description = "End a live move that is not committed yet. Needs only --from.")
+    private boolean isAbort;
 
     @Mixin
     private WriteOptions write = new WriteOptions();
@@ -35,13 +49,36 @@ final class MoveCommand extends Subcommand implements Runnable {
     @Override
     public void run() {
         MigrationOptions options = write.toMigrationOptions(terminal());
+        if (isAbort) {
+            abort(options);
+        } else if (to.isGiven()) {
+            move(options);
+        } else {
+            throw usageError("Missing required option: '--to=URI'");
+        }
+    }
+
+    private void move(MigrationOptions options) {
         try (MetadataStore source = from.open();
                 MetadataStore target = to.open()) {
-            MetadataSnapshot moved = MetadataMigration.move(source, target, options);
+            MetadataSnapshot moved = isLive
+                    ? MetadataMigration.moveLive(source, target, options)
+                    : MetadataMigration.move(source, target, options);
+            String next = isLive
+                    ? "; before you remove the old store, configure brokers and clients with coordination="
+                    : "; start the brokers with coordination=";
             out().println(
                             options.dryRun()
                                     ? "dry run: would move " + moved + " to " + target
-                                    : "moved " + moved + "; start the brokers with coordination=" + target);
+                                    : "moved " + moved + next + target);
+        }
+    }
+
+    private void abort(MigrationOptions options) {
+        try (MetadataStore source = from.open()) {
+            String done = options.dryRun() ? "dry run: would abort the move" : "aborted the move";
+            out().println((MetadataMigration.abortLiveMove(source, options) ? done : "no move is in progress")
+                    + "; the cluster uses " + source);
         }
     }
 }

@@ -15,7 +15,7 @@ final class StoreOptions {
 
     private final Map<String, OptionSpec> bySetting = new LinkedHashMap<>();
     private final String prefix;
-    private final OptionSpec uri;
+    private OptionSpec uri;
 
     /** The prefix, such as {@code --} or {@code --from-}, starts the names of the security options. */
     StoreOptions(String prefix, String... uriNames) {
@@ -45,6 +45,16 @@ final class StoreOptions {
                 .build();
 
         bySetting.put(setting, option);
+    }
+
+    /** Adds the options to a command that checks itself whether the URI {@link #isGiven}. */
+    StoreOptions optional() {
+        uri = uri.toBuilder().required(false).build();
+        return this;
+    }
+
+    boolean isGiven() {
+        return uri.getValue() != null;
     }
 
     /** Adds the options to a command; call it from a {@code @Spec} method. */

@@ -1,0 +1,10 @@
+/**
+ * Copies and moves a cluster's metadata between coordination stores. Internal: not part of the API.
+ *
+ * <p>Start with {@link io.tidemark.move.LiveMove}. Nothing here blocks or reads a clock, so commands, brokers and the
+ * simulator run the same code.
+ */
+@NullMarked
+package io.tidemark.move;
+
+import org.jspecify.annotations.NullMarked;
