@@ -217,7 +217,15 @@ public final class Broker implements AutoCloseable {
      * @throws IllegalStateException if the move fails; the message says which store the cluster uses
      */
     public void moveCoordination(String uri, CoordinationSecurity security) {
-        lifecycle.moves().run(uri, security);
+        lifecycle.moves().run(uri, security, false);
+    }
+
+    /**
+     * Checks that {@link #moveCoordination} can start, and that every running broker reaches the target. Throws as that
+     * method does.
+     */
+    public void checkCoordination(String uri, CoordinationSecurity security) {
+        lifecycle.moves().run(uri, security, true);
     }
 
     /**

@@ -39,7 +39,7 @@ record CoordinationMove(
         return agents.coordinationStore().name();
     }
 
-    void run(String uri, CoordinationSecurity credentials) {
+    void run(String uri, CoordinationSecurity credentials, boolean isDryRun) {
         if (uri.toLowerCase(Locale.ROOT).startsWith("local:")) {
             throw new IllegalArgumentException("a running broker cannot move to a local store: uri=" + uri);
         }
@@ -62,7 +62,7 @@ record CoordinationMove(
                     SystemDependencies.random(),
                     line -> LOG.info("broker {} moves the metadata: {}", config.brokerId(), LogText.escape(line)));
             // This broker closes its client of the source when it leaves, which fails the move's last wait.
-            var unused = move.run().whenComplete((done, failure) -> {
+            var unused = (isDryRun ? move.check() : move.run()).whenComplete((done, failure) -> {
                 if (failure == null || currentUri().equals(uri)) {
                     opened.complete(uri);
                 } else {

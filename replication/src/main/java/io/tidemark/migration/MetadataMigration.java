@@ -36,7 +36,11 @@ public final class MetadataMigration {
         StoreContents source = from.read();
         MetadataSnapshot snapshot = source.snapshot();
         String clusterId = SnapshotValidator.checkClusterId(snapshot.clusterId());
-        source.requireStoppedBrokers();
+        try {
+            source.requireStoppedBrokers();
+        } catch (MigrationException running) {
+            throw new MigrationException(running.getMessage() + "; or move them while they run, with --live", running);
+        }
         StoreContents target = to.read();
         boolean sameCluster = target.clusterId().equals(source.clusterId());
         Optional<String> unfinishedMove = target.marker()

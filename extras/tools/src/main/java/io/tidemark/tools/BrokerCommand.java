@@ -9,9 +9,11 @@ import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.SecurityOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.TextFiles;
+import io.tidemark.tools.metadata.LocalMoveRequest;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.Shutdown;
+import io.tidemark.tools.system.Worker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -140,8 +142,14 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
                 }
             }
         });
-        try (broker) {
+        try (broker;
+                Worker moves = Worker.named("tidemark-move-requests")) {
             shutdown.hold();
+            if (broker.coordination().equals("local:")) {
+                LocalMoveRequest requests =
+                        new LocalMoveRequest(checked.dataDirectory().resolve("coordination"));
+                var unused = moves.run(() -> requests.serve(broker));
+            }
             if (exitWithParent) {
                 ParentWatch.start(terminal().in(), shutdown::request);
             }

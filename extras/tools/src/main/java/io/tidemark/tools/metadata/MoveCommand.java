@@ -1,10 +1,13 @@
 package io.tidemark.tools.metadata;
 
+import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.Coordinations;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.tools.cli.Subcommand;
+import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,11 +54,39 @@ final class MoveCommand extends Subcommand implements Runnable {
         MigrationOptions options = write.toMigrationOptions(terminal());
         if (isAbort) {
             abort(options);
-        } else if (to.isGiven()) {
-            move(options);
-        } else {
+        } else if (!to.isGiven()) {
             throw usageError("Missing required option: '--to=URI'");
+        } else if (isLive && isOpenInABroker()) {
+            askBroker(options);
+        } else {
+            move(options);
         }
+    }
+
+    private boolean isOpenInABroker() {
+        if (!from.uri().startsWith("local:")) {
+            return false;
+        }
+        try {
+            from.open().close();
+            return false;
+        } catch (CoordinationException failed) {
+            if (String.valueOf(failed.getMessage()).contains("is in use")) {
+                return true;
+            }
+            throw failed;
+        }
+    }
+
+    private void askBroker(MigrationOptions options) {
+        terminal().err().println("asking the broker that has " + from.uri() + " open; its log shows the progress");
+        new LocalMoveRequest(Path.of(Coordinations.parse(from.uri()).getPath()))
+                .send(to.uri(), to.settings(), options.dryRun());
+        out().println(
+                        options.dryRun()
+                                ? "dry run: would move the metadata to " + to.uri()
+                                : "moved the metadata; configure this broker and new ones with coordination="
+                                        + to.uri());
     }
 
     private void move(MigrationOptions options) {

@@ -63,7 +63,12 @@ final class StoreOptions {
         bySetting.values().forEach(command::addOption);
     }
 
-    MetadataStore open() {
+    String uri() {
+        return uri.getValue();
+    }
+
+    /** Returns the options by the names of {@link CoordinationSecurity#SETTINGS}. */
+    Map<String, String> settings() {
         Map<String, String> settings = new LinkedHashMap<>();
         bySetting.forEach((setting, option) -> {
             Object value = option.getValue();
@@ -74,10 +79,14 @@ final class StoreOptions {
                 settings.put(setting, Boolean.toString(setting.equals("tls")));
             }
         });
+        return settings;
+    }
+
+    MetadataStore open() {
         CoordinationConfig.Builder config =
                 CoordinationConfig.builder().clientName("metadata").operationTimeout(REQUEST_TIMEOUT);
         return MetadataStore.open(
                 uri.getValue(),
-                CoordinationSecurity.from(settings).applyTo(config).build());
+                CoordinationSecurity.from(settings()).applyTo(config).build());
     }
 }

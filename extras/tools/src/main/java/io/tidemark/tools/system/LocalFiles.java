@@ -32,6 +32,15 @@ public final class LocalFiles {
         }
     }
 
+    /** Deletes a file if it exists. */
+    public static void delete(Path file) {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            throw new CommandFailure("cannot delete file=" + file + ": " + Directories.describe(e), e);
+        }
+    }
+
     /** Returns true if the path is not a directory and its parent is writable. */
     public static boolean isWritable(Path file) {
         Path directory = file.toAbsolutePath().getParent();
