@@ -4,81 +4,247 @@ import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.controller.ReplicaPlacement;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.wire.Schema;
+import io.tidemark.image.GrowthScope;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.SplittableRandom;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Plans the reassignment of topics to a set of brokers. Deterministic. */
+/**
+ * Plans reassignments with {@link Spread}: first the replicas, then the preferred leaders. A partition that is being
+ * reassigned counts as being on its target. Deterministic.
+ */
 final class ReassignmentPlan {
-    private ReassignmentPlan() {}
+    /** The brokers that may get replicas. */
+    private final List<Integer> ids;
+
+    private final Map<Integer, Integer> indexes = new HashMap<>();
+    private final int[] racks;
+    private final BitSet all = new BitSet();
+    private final List<Row> rows = new ArrayList<>();
+
+    private record Row(TopicDescription topic, int topicIndex, PartitionDescription partition, List<Integer> target) {}
 
     /**
-     * Returns a move for each partition that has a replica outside the target brokers.
+     * What a partition needs.
      *
-     * @throws IllegalArgumentException if a target broker is not live, or there are too few
+     * @param size its number of replicas
+     * @param fixed the brokers that it must keep, which may include some that get no replicas
+     * @param mayCopy whether it may get a broker that it does not have
      */
-    static List<PartitionMove> moves(
-            List<TopicDescription> topics, Collection<BrokerDescription> live, List<Integer> wanted) {
-        final List<BrokerRegistration> brokers = new ArrayList<>();
-        for (int id : wanted) {
-            final Optional<BrokerDescription> found =
-                    live.stream().filter(broker -> broker.id() == id).findFirst();
-            brokers.add(registration(found.orElseThrow(() -> new IllegalArgumentException("unknown broker: broker=" + id
-                    + ", liveBrokers="
-                    + live.stream().map(BrokerDescription::id).toList() + "; specify live brokers"))));
-        }
-        final List<PartitionMove> moves = new ArrayList<>();
-        for (TopicDescription topic : topics) {
-            plan(topic, brokers, wanted, moves);
-        }
-        return moves;
-    }
+    private record Need(int size, List<Integer> fixed, List<Integer> held, boolean mayCopy) {}
 
-    private static void plan(
-            TopicDescription topic, List<BrokerRegistration> brokers, List<Integer> wanted, List<PartitionMove> moves) {
-        final int count = topic.partitions().size();
-        final int replicas = topic.partitions().stream()
-                .mapToInt(partition -> partition.assignment().size())
-                .max()
-                .orElse(1);
-        if (replicas > brokers.size()) {
-            throw new IllegalArgumentException("too few brokers: topic=" + topic.name() + ", replicas=" + replicas
-                    + ", brokers=" + wanted + "; name at least " + replicas);
-        }
-        final List<List<Integer>> placement = ReplicaPlacement.spread(
-                brokers, count, replicas, new SplittableRandom(topic.topicId().getLeastSignificantBits()));
-        for (PartitionDescription partition : topic.partitions()) {
-            if (!wanted.containsAll(partition.assignment())) {
-                moves.add(new PartitionMove(
-                        topic.name(),
-                        partition.partition(),
-                        placement
-                                .get(partition.partition())
-                                .subList(0, partition.assignment().size())));
+    private ReassignmentPlan(List<TopicDescription> topics, List<BrokerDescription> brokers) {
+        ids = brokers.stream().map(BrokerDescription::id).toList();
+        ids.forEach(id -> indexes.put(id, indexes.size()));
+        all.set(0, ids.size());
+        final List<String> names = brokers.stream().map(BrokerDescription::rack).toList();
+        // A broker without a rack shares none.
+        racks = IntStream.range(0, ids.size())
+                .map(i -> names.get(i).isEmpty() ? i : names.indexOf(names.get(i)))
+                .toArray();
+        for (int i = 0; i < topics.size(); i++) {
+            for (PartitionDescription partition : topics.get(i).partitions()) {
+                rows.add(new Row(topics.get(i), i, partition, target(partition)));
             }
         }
     }
 
-    private static BrokerRegistration registration(BrokerDescription broker) {
-        return new BrokerRegistration(
-                broker.id(),
-                broker.incarnation(),
-                broker.incarnation(),
-                broker.incarnation(),
-                broker.host(),
-                broker.port(),
-                1,
-                broker.rack(),
-                "",
-                broker.leaving() ? BrokerRegistration.Status.LEAVING : BrokerRegistration.Status.RUNNING,
-                Schema.VERSION,
-                null,
-                0,
-                0);
+    /** Returns the brokers that a partition has once its reassignment, if any, is complete. */
+    static List<Integer> target(PartitionDescription partition) {
+        return partition.isReassigning()
+                ? holders(partition)
+                        .filter(broker -> !partition.removing().contains(broker))
+                        .toList()
+                : partition.assignment();
+    }
+
+    static Stream<Integer> holders(PartitionDescription partition) {
+        return Stream.concat(partition.assignment().stream(), partition.adding().stream());
+    }
+
+    /**
+     * Plans for exactly the wanted brokers. If that only removes brokers, only their replicas move.
+     *
+     * @throws IllegalArgumentException if a wanted broker is not live, or there are too few
+     */
+    static List<PartitionMove> moves(
+            List<TopicDescription> topics, Collection<BrokerDescription> live, List<Integer> wanted) {
+        final List<Integer> liveIds = live.stream().map(BrokerDescription::id).toList();
+        for (int id : wanted) {
+            if (!liveIds.contains(id)) {
+                throw new IllegalArgumentException(
+                        "unknown broker: broker=" + id + ", liveBrokers=" + liveIds + "; specify live brokers");
+            }
+        }
+        final ReassignmentPlan plan = new ReassignmentPlan(
+                topics,
+                live.stream().filter(broker -> wanted.contains(broker.id())).toList());
+        final Set<Integer> used =
+                plan.rows.stream().flatMap(row -> row.target().stream()).collect(Collectors.toSet());
+        final boolean onlyRemoves = used.containsAll(wanted) && !wanted.containsAll(used);
+        return plan.plan(
+                row -> new Need(
+                        row.target().size(), onlyRemoves ? plan.eligible(row.target()) : List.of(), row.target(), true),
+                !onlyRemoves);
+    }
+
+    /** Spreads all replicas and preferred leaders over the brokers. */
+    static List<PartitionMove> rebalance(List<TopicDescription> topics, List<BrokerDescription> brokers) {
+        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers);
+        return plan.plan(row -> new Need(plan.grownSize(row), List.of(), row.target(), true), true);
+    }
+
+    /** Moves only the partitions on {@code emptied}, and of those only the replicas on {@code drained}. */
+    static List<PartitionMove> drain(
+            List<TopicDescription> topics,
+            List<BrokerDescription> brokers,
+            Collection<Integer> emptied,
+            Set<Integer> drained) {
+        final ReassignmentPlan plan = new ReassignmentPlan(topics, brokers);
+        return plan.plan(
+                row -> holders(row.partition()).anyMatch(emptied::contains)
+                        ? new Need(plan.grownSize(row), plan.remaining(row, drained), row.target(), true)
+                        : new Need(row.target().size(), row.target(), row.target(), false),
+                false);
+    }
+
+    /** Adds or removes replicas of one topic. Removal keeps those in sync. Emptier brokers win ties. */
+    static List<PartitionMove> resize(
+            TopicDescription topic,
+            int factor,
+            List<TopicDescription> topics,
+            List<BrokerDescription> brokers,
+            Set<Integer> drained) {
+        final Map<Integer, Long> loads = topics.stream()
+                .flatMap(other -> other.partitions().stream())
+                .flatMap(partition -> target(partition).stream())
+                .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
+        final ReassignmentPlan plan = new ReassignmentPlan(
+                List.of(topic),
+                brokers.stream()
+                        .sorted(Comparator.comparing(broker -> loads.getOrDefault(broker.id(), 0L)))
+                        .toList());
+        return plan.plan(row -> plan.resized(row, factor, drained), false);
+    }
+
+    private Need resized(Row row, int factor, Set<Integer> drained) {
+        final List<Integer> remaining = remaining(row, drained);
+        if (remaining.size() <= factor) {
+            return new Need(factor, remaining, remaining, true);
+        }
+        final List<Integer> live = eligible(remaining);
+        final List<Integer> inSync =
+                live.stream().filter(row.partition().isr()::contains).toList();
+        if (inSync.size() >= factor) {
+            return new Need(factor, List.of(), inSync, false);
+        }
+        final List<Integer> best = Stream.of(inSync, live, remaining)
+                .flatMap(List::stream)
+                .distinct()
+                .limit(factor)
+                .toList();
+        return new Need(factor, best, best, false);
+    }
+
+    /** An operator's reassignment ends the growth of a partition, so it must include the replicas still to come. */
+    private int grownSize(Row row) {
+        return Math.max(row.target().size(), row.topic().isGrowing() ? Math.min(GrowthScope.REPLICAS, ids.size()) : 0);
+    }
+
+    /** Leaves out drained brokers, and those that went down while they were being added. */
+    private List<Integer> remaining(Row row, Set<Integer> drained) {
+        return row.target().stream()
+                .filter(broker -> !drained.contains(broker))
+                .filter(broker -> indexes.containsKey(broker)
+                        || row.partition().assignment().contains(broker))
+                .toList();
+    }
+
+    private List<Integer> eligible(List<Integer> brokers) {
+        return brokers.stream().filter(indexes::containsKey).toList();
+    }
+
+    private List<PartitionMove> plan(Function<Row, Need> needs, boolean mayReorderAll) {
+        final List<List<Integer>> replicas =
+                chooseReplicas(rows.stream().map(needs).toList());
+        final List<Spread.Item> items = new ArrayList<>();
+        for (int i = 0; i < rows.size(); i++) {
+            final Row row = rows.get(i);
+            final BitSet first = bits(replicas.get(i).subList(0, 1));
+            // The order of a target in progress is unknown, so it is never the only reason for a move.
+            final boolean mayReorder = !replicas.get(i).equals(row.target())
+                    || (mayReorderAll && !row.partition().isReassigning());
+            final BitSet allowed = mayReorder ? bits(replicas.get(i)) : first;
+            items.add(new Spread.Item(
+                    row.topicIndex(),
+                    allowed.isEmpty() ? 0 : 1,
+                    bits(row.target().subList(0, 1)),
+                    new BitSet(),
+                    allowed));
+        }
+        final List<BitSet> leaders = Spread.choose(new int[ids.size()], items);
+        final List<PartitionMove> moves = new ArrayList<>();
+        for (int i = 0; i < rows.size(); i++) {
+            final List<Integer> ordered = Stream.concat(brokers(leaders.get(i)), replicas.get(i).stream())
+                    .distinct()
+                    .toList();
+            final Row row = rows.get(i);
+            if (!ordered.equals(row.target())) {
+                moves.add(new PartitionMove(row.topic().name(), row.partition().partition(), ordered));
+            }
+        }
+        return moves;
+    }
+
+    /** Returns each partition's brokers: those that it keeps in their order, and then the new ones. */
+    private List<List<Integer>> chooseReplicas(List<Need> needs) {
+        final List<Spread.Item> items = new ArrayList<>();
+        for (int i = 0; i < rows.size(); i++) {
+            final Need need = needs.get(i);
+            final BitSet fixed = bits(need.fixed());
+            final int count = need.size() - (need.fixed().size() - fixed.cardinality());
+            if (count > ids.size()) {
+                final String topic = rows.get(i).topic().name();
+                throw new IllegalArgumentException("too few brokers: topic=" + topic + ", replicas=" + need.size()
+                        + ", brokers=" + ids.stream().sorted().toList() + "; name at least " + need.size()
+                        + " running brokers that are not drained, or choose a lower replication factor for the topic");
+            }
+            final BitSet held = bits(need.held());
+            items.add(new Spread.Item(rows.get(i).topicIndex(), count, held, fixed, need.mayCopy() ? all : held));
+        }
+        final List<BitSet> chosen = Spread.choose(racks, items);
+        final List<List<Integer>> replicas = new ArrayList<>();
+        for (int i = 0; i < rows.size(); i++) {
+            final List<Integer> brokers = Stream.concat(needs.get(i).fixed().stream(), brokers(chosen.get(i)))
+                    .toList();
+            replicas.add(Stream.concat(rows.get(i).target().stream().filter(brokers::contains), brokers.stream())
+                    .distinct()
+                    .toList());
+        }
+        return replicas;
+    }
+
+    private BitSet bits(List<Integer> brokers) {
+        final BitSet bits = new BitSet();
+        for (int broker : brokers) {
+            final Integer index = indexes.get(broker);
+            if (index != null) {
+                bits.set(index);
+            }
+        }
+        return bits;
+    }
+
+    private Stream<Integer> brokers(BitSet bits) {
+        return bits.stream().mapToObj(ids::get);
     }
 }
