@@ -14,6 +14,10 @@ public final class MetadataKeys {
     public static final Key CLUSTER_ID = Key.of("/cluster/id");
     /** Overrides the replication throttle of every broker, in bytes per second. */
     public static final Key REPLICATION_THROTTLE = Key.of("/cluster/replication_throttle");
+    /** While the throttle is temporary: the one to restore, or an empty value if there was none. */
+    public static final Key SAVED_THROTTLE = Key.of("/cluster/saved_replication_throttle");
+    /** Directory of the brokers that are being drained or were retired. */
+    public static final Key DRAINS = Key.of("/cluster/drains");
     /** Directory of the registrations of live brokers. */
     public static final Key BROKER_IDS = Key.of("/brokers/ids");
     /** Directory of the last incarnation of every broker that ever registered. */
@@ -57,6 +61,15 @@ public final class MetadataKeys {
     /** The sequence number of a broker's last metadata checkpoint. */
     public static Key brokerCheckpoint(int broker) {
         return BROKER_CHECKPOINTS.child(Integer.toString(broker));
+    }
+
+    /** Holds {@code draining}, or the broker's last incarnation when it was retired. */
+    public static Key drain(int broker) {
+        return DRAINS.child(Integer.toString(broker));
+    }
+
+    public static Optional<Integer> drainOf(Key key) {
+        return key.isRoot() || !key.parent().equals(DRAINS) ? Optional.empty() : number(key.name());
     }
 
     public static Key topic(String topic) {

@@ -17,8 +17,8 @@ final class BrokerSurvey {
     private final Set<Integer> lost = new TreeSet<>();
     private final Map<Integer, Long> storedIncarnations;
 
-    BrokerSurvey(List<Inventory> inventories, Map<Integer, Long> storedIncarnations, Set<Integer> declaredLost) {
-        this.storedIncarnations = storedIncarnations;
+    BrokerSurvey(List<Inventory> inventories, StaleMetadata stale, Set<Integer> declaredLost) {
+        this.storedIncarnations = stale.incarnations();
         for (Inventory inventory : inventories) {
             int broker = inventory.brokerId();
             if (present.put(broker, inventory) != null) {
@@ -35,6 +35,7 @@ final class BrokerSurvey {
         }
         lost.addAll(storedIncarnations.keySet());
         lost.removeAll(present.keySet());
+        lost.removeAll(stale.retired());
         lost.addAll(declaredLost);
     }
 
@@ -53,7 +54,7 @@ final class BrokerSurvey {
         return List.copyOf(present.keySet());
     }
 
-    /** Returns the brokers that the store or the operator names and whose current directory was not given. */
+    /** Returns the brokers that the store or the operator names, are not retired, and have no current directory. */
     Set<Integer> lost() {
         return lost;
     }

@@ -13,6 +13,7 @@ import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,9 @@ final class RebuildPlanner {
     private final List<Inventory> inventories;
     private final StaleMetadata stale;
     private final BrokerSurvey brokers;
+    /** The brokers that are declared as lost or have a replica after the rebuild. */
+    private final Set<Integer> needed;
+
     private final Map<Key, byte[]> values;
     private final List<RebuildReport.Partition> partitions = new ArrayList<>();
     private final List<String> warnings;
@@ -43,7 +47,8 @@ final class RebuildPlanner {
     private RebuildPlanner(List<Inventory> inventories, StaleMetadata stale, Set<Integer> lostBrokers) {
         this.inventories = inventories;
         this.stale = stale;
-        this.brokers = new BrokerSurvey(inventories, stale.incarnations(), lostBrokers);
+        this.brokers = new BrokerSurvey(inventories, stale, lostBrokers);
+        this.needed = new HashSet<>(lostBrokers);
         this.values = new HashMap<>(stale.retained());
         this.warnings = new ArrayList<>(stale.warnings());
     }
@@ -70,9 +75,6 @@ final class RebuildPlanner {
 
         values.put(MetadataKeys.CONTROLLER_EPOCH, MetadataJson.encodeNumber(controllerEpoch));
         values.put(MetadataKeys.PRODUCER_IDS, MetadataJson.encodeNumber(producerIds));
-        brokers.lost()
-                .forEach(broker -> risks.add("broker " + broker
-                        + " has no current data directory; topics that only it held may be missing"));
         inventories.forEach(this::addBroker);
         if (stale.incarnations().isEmpty()) {
             warnings.add("the store lists no brokers, so check that these are all: brokers=" + brokers.present()
@@ -81,9 +83,25 @@ final class RebuildPlanner {
         Map<UUID, TopicSurvey> topics = surveyTopics();
         deletedTopics.forEach(id -> addTombstone(id, topics.remove(id), nowMs));
         selectTopics(topics.values()).forEach(topic -> addTopic(topic, controllerEpoch));
+        reportMissingBrokers();
         return new Plan(
                 values,
                 new RebuildReport(clusterId, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks)));
+    }
+
+    /** A broker without replicas was probably emptied and removed, so its absence needs no consent. */
+    private void reportMissingBrokers() {
+        List<String> missing = new ArrayList<>();
+        for (int broker : brokers.lost()) {
+            if (needed.contains(broker)) {
+                missing.add(
+                        "broker " + broker + " has no current data directory; topics that only it held may be missing");
+            } else {
+                warnings.add("broker " + broker + " has no data directory and no known replica, and is taken as"
+                        + " retired; if it is not, rebuild again with it before starting any broker");
+            }
+        }
+        risks.addAll(0, missing);
     }
 
     private void addBroker(Inventory inventory) {
@@ -163,6 +181,7 @@ final class RebuildPlanner {
                     MetadataKeys.partitionState(topic.name(), id),
                     MetadataJson.encode(partition.state(controllerEpoch)));
             partitions.add(partition.summary());
+            needed.addAll(partition.summary().replicas());
             for (String risk : partition.risks()) {
                 risks.add(topic.name() + "-" + number + ": " + risk);
             }

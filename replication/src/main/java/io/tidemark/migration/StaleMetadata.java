@@ -13,8 +13,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** The decoded content of the store that is being rebuilt. It may be empty, out of date or partly unreadable. */
 final class StaleMetadata {
@@ -68,6 +70,14 @@ final class StaleMetadata {
 
     Map<Integer, Long> incarnations() {
         return incarnations;
+    }
+
+    /** Returns the brokers that were retired and have not registered since. */
+    Set<Integer> retired() {
+        return incarnations.keySet().stream()
+                .filter(broker -> Arrays.equals(
+                        retained.get(MetadataKeys.drain(broker)), retained.get(MetadataKeys.brokerIncarnation(broker))))
+                .collect(Collectors.toSet());
     }
 
     long counter(Key key) {

@@ -131,6 +131,20 @@ class RebuildPlannerTest {
     }
 
     @Test
+    void shouldNeedConsentOnlyForAMissingBrokerThatHasReplicas() {
+        store.put(MetadataKeys.brokerIncarnation(2), MetadataJson.encodeNumber(1));
+        store.put(MetadataKeys.brokerIncarnation(9), MetadataJson.encodeNumber(4));
+        Inventory[] both = {broker(1, log(50, 50, FIRST)), broker(2, log(50, 50, FIRST))};
+        assertEquals(List.of(), plan(both).report().risks());
+        assertTrue(plan(both).report().warnings().toString().contains("broker 9"));
+        assertTrue(plan(both[0]).report().risks().get(0).startsWith("broker 2 has no current"));
+
+        store.put(MetadataKeys.drain(9), MetadataJson.encodeNumber(4));
+        assertEquals(List.of(), plan(both).report().warnings());
+        assertTrue(plan(both).values().containsKey(MetadataKeys.drain(9)));
+    }
+
+    @Test
     void shouldDropDeletedTopicsAndRestoredAdminRequests() {
         store.put(MetadataKeys.topic("t"), MetadataJson.encode(TOPIC));
         store.put(STATE_KEY, MetadataJson.encode(STATE));
