@@ -20,8 +20,8 @@ import java.util.UUID;
  * }
  * }</pre>
  *
- * <p>Thread-safe. Each call blocks for at most the request timeout. After a failure, {@link
- * TidemarkException#outcomeUnknown()} indicates whether the change may have been made.
+ * <p>Thread-safe. Each call blocks for at most the request timeout, except those that take {@link MoveOptions}.
+ * After a failure, {@link TidemarkException#outcomeUnknown()} indicates whether the change may have been made.
  */
 public interface Admin {
     /**
@@ -115,16 +115,71 @@ public interface Admin {
     void deleteTopic(String name, UUID topicId);
 
     /**
-     * Plans a reassignment of topics to the given brokers, spread over brokers and racks as for a new topic. Does not
-     * change the cluster.
+     * Plans how to spread the replicas and preferred leaders of topics evenly over the given brokers and their racks,
+     * with the fewest copies. If the list only leaves out brokers, only their replicas move. Does not change the
+     * cluster.
      *
      * @param topics the topic names
      * @param brokers the ids of the target brokers, which must be live
-     * @return a move for each partition that has a replica on another broker
+     * @return a move for each partition that needs other replicas or another preferred leader
      * @throws UnknownTopicException if a topic does not exist
      * @throws IllegalArgumentException if a broker is unknown, or a topic has more replicas than there are brokers
      */
     List<PartitionMove> planReassignment(List<String> topics, List<Integer> brokers);
+
+    /**
+     * Spreads the replicas and leaders of all topics evenly over the brokers that are not drained, with as many racks
+     * per partition as possible and the fewest copies. Blocks until they have moved. Repeat it after a failure.
+     *
+     * @return the moves that were made or, in a dry run, planned
+     * @throws IllegalArgumentException if a broker with replicas is down, or there are too few brokers
+     * @throws TidemarkException after the options' timeout, or if no move could proceed for 30 seconds
+     */
+    default MoveProgress rebalance(MoveOptions options) {
+        throw Unimplemented.method(Admin.class, "rebalance", this);
+    }
+
+    /**
+     * Moves all replicas off brokers, including those of internal topics, and retires the brokers. Blocks until then.
+     * From the start they get no new replicas, until {@link #cancelDrain} or, once retired, until they start with an
+     * empty data directory. Repeat it after a failure.
+     *
+     * @param brokers the broker ids; the brokers may be down
+     * @return the moves that were made or, in a dry run, planned
+     * @throws IllegalArgumentException if too few brokers would remain for a topic
+     * @throws TidemarkException if a broker is unknown, the drain is cancelled, or as for {@link #rebalance}
+     */
+    default MoveProgress drainBrokers(List<Integer> brokers, MoveOptions options) {
+        throw Unimplemented.method(Admin.class, "drainBrokers", this);
+    }
+
+    /**
+     * Puts a draining or retired broker back in service, and cancels the reassignments that are removing a draining
+     * one. Replicas that have moved stay where they are.
+     *
+     * @throws TidemarkException if the broker is unknown
+     */
+    default void cancelDrain(int broker) {
+        throw Unimplemented.method(Admin.class, "cancelDrain", this);
+    }
+
+    /** Returns the brokers that are being drained, and the retired ones that are still running, sorted by id. */
+    default Map<Integer, DrainState> drainedBrokers() {
+        return Map.of();
+    }
+
+    /**
+     * Adds or removes replicas until each partition of a topic has {@code factor}. Blocks until then. Repeat it after a
+     * failure.
+     *
+     * @return the moves that were made or, in a dry run, planned
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws IllegalArgumentException if there are too few brokers, or the factor would fall below min ISR
+     * @throws TidemarkException as for {@link #rebalance}
+     */
+    default MoveProgress setReplicationFactor(String topic, int factor, MoveOptions options) {
+        throw Unimplemented.method(Admin.class, "setReplicationFactor", this);
+    }
 
     /**
      * Starts reassignments, or replaces the targets of those in progress. Returns once they are stored in the partition
@@ -199,8 +254,7 @@ public interface Admin {
     List<TopicDescription> describeTopics();
 
     /**
-     * Describes the topics that {@link #listTopics()} and {@link #describeTopics()} leave out. Their replicas must be
-     * reassigned too before a broker is removed.
+     * Describes the topics that {@link #listTopics()} and {@link #describeTopics()} leave out.
      *
      * @return the topic that stores consumer groups, or nothing if groups were never used
      */

@@ -6,6 +6,7 @@ import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
+import io.tidemark.controller.DrainBroker;
 import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.PartitionResult;
@@ -50,6 +51,7 @@ public final class AdminCommands {
             case CANCEL_REASSIGNMENT -> partitions(command, PartitionChanges.Kind.CANCEL_REASSIGNMENT);
             case ELECT_PREFERRED -> partitions(command, PartitionChanges.Kind.ELECT_PREFERRED);
             case ELECT_UNCLEAN -> partitions(command, PartitionChanges.Kind.ELECT_UNCLEAN);
+            case DRAIN_BROKER -> drainBroker(command);
             case REPLICATION_THROTTLE ->
                 throw new IllegalArgumentException("not a controller operation: operation=" + operation);
         };
@@ -107,6 +109,27 @@ public final class AdminCommands {
             throw new IllegalArgumentException(
                     "a topic id must be a UUID: topic=" + command.topic() + ", topicId=" + text, notAnId);
         }
+    }
+
+    private static ControllerRequest drainBroker(AdminCommand command) {
+        if (command.settings().isEmpty()) {
+            return new DrainBroker(0, DrainBroker.Action.LIST);
+        }
+        checkKeys(command, AdminSettings.BROKER_ID, AdminSettings.DRAIN_ACTION);
+        int broker = number(command, AdminSettings.BROKER_ID);
+        if (broker < 0) {
+            throw new IllegalArgumentException("unknown broker: broker=" + broker + "; ids are 0 or more");
+        }
+        String action = command.settings().getOrDefault(AdminSettings.DRAIN_ACTION, "");
+        return Stream.of(DrainBroker.Action.values())
+                .filter(known -> known.name().equals(action))
+                .map(known -> new DrainBroker(broker, known))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown step of a drain: action=" + action));
+    }
+
+    private static Stream<AdminReply.Result> drains(List<Integer> brokers, String state) {
+        return brokers.stream().map(broker -> new AdminReply.Result("", broker, ErrorCode.NONE, state));
     }
 
     private static ControllerRequest partitions(AdminCommand command, PartitionChanges.Kind kind) {
@@ -220,6 +243,14 @@ public final class AdminCommands {
                     ErrorCode.NONE,
                     AdminReply.NO_TOPIC,
                     partitions.results().stream().map(AdminCommands::result).toList(),
+                    "");
+        }
+        if (result instanceof AdminResult.Drains all) {
+            return new AdminReply(
+                    ErrorCode.NONE,
+                    AdminReply.NO_TOPIC,
+                    Stream.concat(drains(all.draining(), "DRAINING"), drains(all.retired(), "RETIRED"))
+                            .toList(),
                     "");
         }
         return rejection(result);

@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 /** Stores the cluster's replication throttle, and applies the stored value to this broker. Owned by the conductor. */
 final class ClusterThrottle {
     private static final Key KEY = MetadataKeys.REPLICATION_THROTTLE;
+    private static final Key SAVED = MetadataKeys.SAVED_THROTTLE;
 
     private final Coordination coordination;
     private final ReplicationThrottle throttle;
@@ -69,7 +70,7 @@ final class ClusterThrottle {
         String text = command.settings().get(AdminSettings.THROTTLE_BYTES);
         OptionalLong rate;
         try {
-            AdminCommands.checkKeys(command, AdminSettings.THROTTLE_BYTES);
+            AdminCommands.checkKeys(command, AdminSettings.THROTTLE_BYTES, AdminSettings.TEMPORARY);
             rate = text == null || text.isEmpty()
                     ? OptionalLong.empty()
                     : OptionalLong.of(MetadataJson.decodeRate(
@@ -81,19 +82,45 @@ final class ClusterThrottle {
         calls.then(
                 coordination.get(KEY, ReadMode.LINEARIZABLE),
                 stored -> {
-                    if (text == null || (stored.isEmpty() && rate.isEmpty())) {
+                    if (text == null) {
                         reply.accept(success(decode(stored)));
-                    } else {
-                        write(stored, rate, reply);
+                        return;
                     }
+                    boolean isTemporary = command.settings().containsKey(AdminSettings.TEMPORARY);
+                    calls.then(
+                            coordination.get(SAVED, ReadMode.LINEARIZABLE),
+                            saved -> change(stored, saved, rate, isTemporary, reply),
+                            cause -> reply.accept(failure(cause)));
                 },
                 cause -> reply.accept(failure(cause)));
     }
 
-    private void write(Optional<Entry> stored, OptionalLong rate, Consumer<AdminReply> reply) {
+    /** The first temporary rate saves the lasting one, so that it survives a client that dies and starts again. */
+    private void change(
+            Optional<Entry> stored,
+            Optional<Entry> saved,
+            OptionalLong rate,
+            boolean isTemporary,
+            Consumer<AdminReply> reply) {
         Txn.Builder txn = Txn.builder();
+        if (isTemporary && rate.isPresent()) {
+            if (saved.isEmpty()) {
+                txn.create(SAVED, stored.map(Entry::value).orElse(new byte[0]));
+            }
+            write(txn, stored, rate, reply);
+        } else if (saved.isPresent()) {
+            txn.delete(SAVED, saved.get().version());
+            write(txn, stored, isTemporary ? decode(saved.filter(entry -> entry.value().length > 0)) : rate, reply);
+        } else if (isTemporary || (stored.isEmpty() && rate.isEmpty())) {
+            reply.accept(success(decode(stored)));
+        } else {
+            write(txn, stored, rate, reply);
+        }
+    }
+
+    private void write(Txn.Builder txn, Optional<Entry> stored, OptionalLong rate, Consumer<AdminReply> reply) {
         if (stored.isEmpty()) {
-            txn.create(KEY, MetadataJson.encodeNumber(rate.orElseThrow()));
+            rate.ifPresent(value -> txn.create(KEY, MetadataJson.encodeNumber(value)));
         } else if (rate.isEmpty()) {
             txn.delete(KEY, stored.get().version());
         } else {

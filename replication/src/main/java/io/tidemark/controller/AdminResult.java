@@ -34,6 +34,9 @@ public sealed interface AdminResult {
     /** Another change of the topic is in progress. Nothing was changed; the request can be retried. */
     record Busy(String message) implements AdminResult {}
 
+    /** The brokers that are being drained, and the retired ones that are still registered. */
+    record Drains(List<Integer> draining, List<Integer> retired) implements AdminResult {}
+
     /** Results ordered by topic and partition. A request for all partitions omits those that needed no change. */
     record Partitions(List<PartitionResult> results) implements AdminResult {}
 }

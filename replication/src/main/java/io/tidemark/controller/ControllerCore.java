@@ -39,6 +39,7 @@ public final class ControllerCore {
     private final TopicRequestHandler topics;
     private final Map<PartitionId, Slot> partitions = new HashMap<>();
     private final DeadProcesses dead = new DeadProcesses();
+    private final DrainedBrokers drained = new DrainedBrokers();
     private final PartitionRequestHandler partitionRequests;
     private final ReplicaGrowth growth;
     private final PreferredLeaderBalance balance;
@@ -57,7 +58,7 @@ public final class ControllerCore {
         this.balance = new PreferredLeaderBalance(settings);
         this.unclean = new UncleanElections(settings.electionWaitNs());
         this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed, this::partition);
-        this.growth = new ReplicaGrowth(topics);
+        this.growth = new ReplicaGrowth(topics, drained);
         this.partitionRequests = new PartitionRequestHandler(out, growth);
     }
 
@@ -125,16 +126,17 @@ public final class ControllerCore {
         if (resigned) {
             return;
         }
-        Optional<String> rejection =
-                GroupsTopicPolicy.rejection(request, topics).or(() -> topics.memoryRejection(request, brokers));
+        Optional<String> rejection = GroupsTopicPolicy.rejection(request, topics)
+                .or(() -> drained.rejection(request, topics, brokers))
+                .or(() -> topics.memoryRejection(request, brokers));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (request instanceof CreateGroupsTopic create) {
-            topics.createGroupsTopic(requestId, create, dead.without(brokers));
+            topics.createGroupsTopic(requestId, create, drained.without(dead.without(brokers)));
         } else if (request instanceof CreateTopic create) {
-            topics.create(requestId, create, dead.without(brokers));
+            topics.create(requestId, create, drained.without(dead.without(brokers)));
         } else if (request instanceof AddPartitions add) {
-            topics.addPartitions(requestId, add, dead.without(brokers));
+            topics.addPartitions(requestId, add, drained.without(dead.without(brokers)));
         } else if (request instanceof DeleteTopic delete) {
             topics.delete(requestId, delete);
         } else if (request instanceof AlterTopic alter) {
@@ -149,6 +151,46 @@ public final class ControllerCore {
                 }
             }
         }
+    }
+
+    /** Records a broker's stored {@linkplain DrainedBrokers mark}. */
+    public void onDrain(int broker, long mark) {
+        if (drained.set(broker, mark)) {
+            partitions.values().forEach(this::decide);
+        }
+    }
+
+    public AdminResult drains() {
+        return drained.list(brokers);
+    }
+
+    /** Returns why a step of a drain must not be stored, given the broker's stored mark. */
+    public Optional<AdminResult> drainRejection(DrainBroker request, boolean hasEverRegistered, long mark) {
+        int broker = request.broker();
+        long replicas = partitions.values().stream()
+                .filter(slot -> slot.known.state().isReplica(broker))
+                .count();
+        if (!hasEverRegistered && replicas == 0 && mark == DrainedBrokers.NONE) {
+            return Optional.of(new AdminResult.Rejected(
+                    "unknown broker: broker=" + broker + ", liveBrokers=" + brokers.keySet() + "; check its id"));
+        }
+        if (request.action() != DrainBroker.Action.RETIRE) {
+            return Optional.empty();
+        }
+        if (mark == DrainedBrokers.NONE) {
+            return Optional.of(new AdminResult.Rejected("the drain was cancelled: broker=" + broker));
+        }
+        if (replicas > 0) {
+            return Optional.of(new AdminResult.Rejected("the broker still has replicas: broker=" + broker
+                    + ", replicas=" + replicas + "; repeat the drain as a user who may describe every topic"));
+        }
+        // A change that was decided before the drain began may still give it a replica.
+        boolean isInDoubt = topics.isPlacingOn(broker)
+                || partitions.values().stream()
+                        .anyMatch(slot -> slot.phase != Phase.SETTLED || partitionRequests.hasPendingChange(slot.id));
+        return isInDoubt
+                ? Optional.of(new AdminResult.Busy("partitions are being changed: broker=" + broker + "; try again"))
+                : Optional.empty();
     }
 
     /** Runs timed work and returns the number of decisions made. */
@@ -285,6 +327,10 @@ public final class ControllerCore {
             partitions.put(id, slot);
         } else if (state.isNewerThan(slot.known.state())) {
             dead.onStateChanged(slot.known.state(), state);
+            slot.known = received;
+        } else if (!slot.known.state().isNewerThan(state)
+                && version.modRevision() > slot.known.version().modRevision()) {
+            // The same state was written again, so a write with the old version would always conflict.
             slot.known = received;
         } else {
             return slot;

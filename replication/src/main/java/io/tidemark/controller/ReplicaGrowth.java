@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Adds replicas to the partitions of topics without a replication factor, until each has three, or one on
@@ -35,6 +36,7 @@ public final class ReplicaGrowth {
     private static final long STORE_INTERVAL_NS = 50_000_000L;
 
     private final TopicRequestHandler topics;
+    private final DrainedBrokers drained;
     private final Set<PartitionId> copying = new HashSet<>();
     private final Set<PartitionId> queued = new LinkedHashSet<>();
     /** The partitions that must leave the stored scope, by topic id. */
@@ -43,8 +45,9 @@ public final class ReplicaGrowth {
     private boolean hasStored;
     private long storedNs;
 
-    ReplicaGrowth(TopicRequestHandler topics) {
+    ReplicaGrowth(TopicRequestHandler topics, DrainedBrokers drained) {
         this.topics = topics;
+        this.drained = drained;
     }
 
     /** Returns the next step of a partition, or queues the partition until {@link #tick} returns it. */
@@ -89,7 +92,7 @@ public final class ReplicaGrowth {
                         && !liveBrokers.containsKey(state.adding().get(0)));
     }
 
-    private static Optional<PartitionState> withNewReplica(
+    private Optional<PartitionState> withNewReplica(
             TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         List<String> racks = liveBrokers.values().stream()
                 .filter(broker -> state.isReplica(broker.broker()))
@@ -98,6 +101,7 @@ public final class ReplicaGrowth {
                 .toList();
         List<BrokerRegistration> free = liveBrokers.values().stream()
                 .filter(broker -> broker.isRunning()
+                        && !drained.excludes(broker)
                         && broker.schemaVersion() >= topic.config().sinceVersion()
                         && !state.isReplica(broker.broker()))
                 .toList();
@@ -121,6 +125,7 @@ public final class ReplicaGrowth {
     /**
      * Returns whether an operator's reassignment must wait until its partition has left the stored scope, and arranges
      * for that. A target that keeps all replicas and uses every running broker is what growth would choose too.
+     * Drained brokers do not count, as long as their replicas are replaced.
      */
     boolean defers(
             PartitionId id, PartitionState state, List<Integer> target, Map<Integer, BrokerRegistration> liveBrokers) {
@@ -130,9 +135,10 @@ public final class ReplicaGrowth {
                 || Math.min(target.size(), state.assignment().size()) >= GrowthScope.REPLICAS) {
             return false;
         }
-        if (target.containsAll(state.assignment())
-                && target.containsAll(state.adding())
-                && liveBrokers.values().stream()
+        if (target.size() >= state.assignment().size()
+                && Stream.concat(state.assignment().stream(), state.adding().stream())
+                        .allMatch(broker -> target.contains(broker) || drained.excludes(broker, liveBrokers))
+                && drained.without(liveBrokers).values().stream()
                         .allMatch(broker -> !broker.isRunning() || target.contains(broker.broker()))) {
             return false;
         }

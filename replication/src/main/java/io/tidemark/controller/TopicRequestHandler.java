@@ -203,7 +203,7 @@ final class TopicRequestHandler {
         return memory.rejection(receivers.values());
     }
 
-    private List<PartitionState> statesOf(PartitionChanges.Target target) {
+    List<PartitionState> statesOf(PartitionChanges.Target target) {
         TopicState topic = topics.get(target.topic());
         if (topic == null || target.partition() < PartitionChanges.ALL_PARTITIONS) {
             return List.of();
@@ -215,6 +215,13 @@ final class TopicRequestHandler {
                 .flatMap(Optional::stream)
                 .map(VersionedState::state)
                 .toList();
+    }
+
+    /** Whether partitions that are being stored have a replica on the broker. */
+    boolean isPlacingOn(int broker) {
+        return inFlight.values().stream()
+                .flatMap(change -> change.partitions().stream())
+                .anyMatch(state -> state.isReplica(broker));
     }
 
     /** Counts the stored topics and those being stored. */

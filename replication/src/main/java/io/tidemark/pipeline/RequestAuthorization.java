@@ -198,7 +198,8 @@ final class RequestAuthorization {
         return switch (operation) {
             case CREATE_TOPIC, ADD_PARTITIONS, DELETE_TOPIC, ALTER_TOPIC -> checkTopic(Right.ADMIN, command.topic());
             case REASSIGN, CANCEL_REASSIGNMENT, ELECT_PREFERRED, ELECT_UNCLEAN -> checkCluster(Right.ADMIN);
-            case REPLICATION_THROTTLE -> checkCluster(command.settings().isEmpty() ? Right.DESCRIBE : Right.ADMIN);
+            case REPLICATION_THROTTLE, DRAIN_BROKER ->
+                checkCluster(command.settings().isEmpty() ? Right.DESCRIBE : Right.ADMIN);
         };
     }
 

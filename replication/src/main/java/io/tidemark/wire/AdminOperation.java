@@ -12,7 +12,8 @@ public enum AdminOperation {
     CANCEL_REASSIGNMENT(11),
     ELECT_PREFERRED(12),
     ELECT_UNCLEAN(13),
-    REPLICATION_THROTTLE(20);
+    REPLICATION_THROTTLE(20),
+    DRAIN_BROKER(21);
 
     private static final AdminOperation[] OPERATIONS = values();
 

@@ -18,6 +18,12 @@ public final class AdminSettings {
     public static final String TOPIC_ID = "topic.id";
     /** The new replication throttle in bytes per second, or empty to clear it. */
     public static final String THROTTLE_BYTES = "replication.throttle.bytes";
+    /** If present, setting the throttle saves the previous one, and clearing it restores that. */
+    public static final String TEMPORARY = "temporary";
+
+    public static final String BROKER_ID = "broker.id";
+    /** CHECK, START, RETIRE or CANCEL. A command without settings lists the drained brokers. */
+    public static final String DRAIN_ACTION = "drain.action";
 
     /** The client for which a broker forwards the command, and whose rights apply. */
     public static final String PRINCIPAL = "forwarded.principal";

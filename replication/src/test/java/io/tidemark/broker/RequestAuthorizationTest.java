@@ -58,7 +58,7 @@ class RequestAuthorizationTest {
             "ADMIN TOPIC",
                     List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC"),
             "ADMIN CLUSTER", List.of("REASSIGN", "CANCEL_REASSIGNMENT", "ELECT_PREFERRED", "ELECT_UNCLEAN"),
-            "DESCRIBE CLUSTER", List.of("DescribeBrokerRequest", "REPLICATION_THROTTLE"),
+            "DESCRIBE CLUSTER", List.of("DescribeBrokerRequest", "REPLICATION_THROTTLE", "DRAIN_BROKER"),
             "DESCRIBE GROUP", List.of("Find", "Describe", "FetchOffsets"),
             "READ GROUP", List.of("Join", "Sync", "Heartbeat", "Leave", "Commit"),
             "ADMIN GROUP", List.of("Delete", "DeleteOffsets"));

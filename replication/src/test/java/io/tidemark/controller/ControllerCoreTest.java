@@ -149,6 +149,17 @@ class ControllerCoreTest {
         assertEquals(shrunk.partitionEpoch() + 1, out.lastState().partitionEpoch());
     }
 
+    @Test
+    void shouldUseTheNewVersionOfAnEqualState() {
+        start(without(1));
+        core.onWriteConflict(P0);
+
+        core.onPartitionState(P0, LED_BY_A, V3);
+        assertEquals(V3, out.writes.get(1).expected());
+        core.onPartitionState(P0, LED_BY_A, V2);
+        assertEquals(V3, core.partition(P0).orElseThrow().version());
+    }
+
     // The watch delivers the winning state before the conflict is reported. The following read still ends the wait.
     @Test
     void shouldContinueWhenTheStateWasKnownBeforeTheConflict() {

@@ -18,6 +18,7 @@ import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.consumer.Consumers;
 import io.tidemark.client.internal.producer.HostMemory;
 import io.tidemark.client.internal.producer.Producers;
+import io.tidemark.controller.DrainBroker;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
@@ -104,6 +105,10 @@ public final class SteppedClient {
     public CompletableFuture<AdminReply> setReplicationThrottle(long bytesPerSecond) {
         Map<String, String> settings = Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(bytesPerSecond));
         return ask(AdminRequests.throttle(settings, timeoutMs()), ErrorCode.NONE);
+    }
+
+    public CompletableFuture<AdminReply> drain(int broker, DrainBroker.Action action) {
+        return ask(AdminRequests.drain(broker, action, timeoutMs()), ErrorCode.NONE);
     }
 
     public CompletableFuture<AdminReply> cancelReassignments(String name) {

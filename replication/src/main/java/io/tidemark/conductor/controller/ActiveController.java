@@ -12,6 +12,7 @@ import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerDecisions;
 import io.tidemark.controller.ControllerRequest;
+import io.tidemark.controller.DrainBroker;
 import io.tidemark.controller.TopicChange;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
@@ -81,6 +82,7 @@ final class ActiveController
     private final BrokerWaits brokerWaits;
     private final TopicStorage storage;
     private final TopicRemoval removal;
+    private final DrainStorage drains;
     private final List<Retry> retries = new ArrayList<>();
     private final Executor conductor;
     private final Watch watch;
@@ -119,6 +121,7 @@ final class ActiveController
         this.brokerWaits = new BrokerWaits(coordination, calls, view, core::admin);
         this.storage = new TopicStorage(coordination, calls, leadership, this);
         this.removal = new TopicRemoval(coordination, calls, leadership, this);
+        this.drains = new DrainStorage(coordination, calls, leadership, this, core);
         this.backoff = new Backoff(RETRY_MIN_NS, RETRY_MAX_NS, context.random());
         this.nowNs = nowNs;
         this.watch = coordination.watch(MetadataKeys.TOPICS, new WatchListener() {
@@ -132,6 +135,7 @@ final class ActiveController
                 conductor.execute(() -> changed(changes));
             }
         });
+        drains.load(this::startWhenKnown);
     }
 
     void brokersChanged(long now) {
@@ -162,7 +166,12 @@ final class ActiveController
         if (!isStarted || isClosed || !requests.hasRoom()) {
             return false;
         }
-        brokerWaits.begin(requests.begin(reply, nowNs, waitNs), request, nowNs, waitNs);
+        long requestId = requests.begin(reply, nowNs, waitNs);
+        if (request instanceof DrainBroker drain) {
+            drains.handle(drain, result -> requests.reply(requestId, result));
+        } else {
+            brokerWaits.begin(requestId, request, nowNs, waitNs);
+        }
         return true;
     }
 
@@ -239,11 +248,11 @@ final class ActiveController
         });
     }
 
-    /** Starts once the topics are listed and the broker list includes this broker's current registration. */
+    /** Starts once topics and drains are listed and the broker list includes this broker's current registration. */
     private void startWhenKnown() {
         KnownBroker own = view.broker(brokerId);
         boolean areBrokersFresh = own != null && own.registration().incarnation() == incarnation;
-        if (isStarted || !areTopicsKnown || !areBrokersFresh) {
+        if (isStarted || !areTopicsKnown || !drains.isLoaded() || !areBrokersFresh) {
             return;
         }
         isStarted = true;

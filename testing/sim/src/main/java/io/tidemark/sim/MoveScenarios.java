@@ -3,11 +3,14 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
+import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.controller.DrainBroker.Action;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** The metadata that brokers report during a reassignment. */
 final class MoveScenarios {
@@ -86,5 +89,56 @@ final class MoveScenarios {
         var unused = scenario.client.client().setReplicationThrottle(10_000);
         scenario.await(
                 "the end of the move", () -> scenario.record().assignment().equals(target));
+    }
+
+    // The leader is drained, and each step is interrupted by a failover. The broker never gets a new replica.
+    @Setup(brokers = 4)
+    void shouldKeepReplicasOffADrainedBrokerAcrossFailovers(Scenario scenario) {
+        SteppedClient client = scenario.client.client();
+        scenario.commit(5);
+        SimBroker drained = scenario.leader();
+        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.START)), () -> "the start");
+        assertEquals(false, succeeds(scenario, client.drain(drained.id, Action.RETIRE)));
+        assertPlacedElsewhere(scenario, "during", drained);
+        List<Integer> others = new ArrayList<>(List.of(1, 2, 3, 4));
+        others.remove((Integer) drained.id);
+        assertTrue(succeeds(scenario, client.reassign(SimClient.TOPIC, 0, others)), () -> "the move");
+        scenario.await(
+                "the end of the move", () -> scenario.record().assignment().equals(others));
+        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.RETIRE)), () -> "the retirement");
+        scenario.kill(drained);
+        scenario.restart(drained);
+        assertPlacedElsewhere(scenario, "after", drained);
+        assertEquals(false, succeeds(scenario, client.reassign(SimClient.TOPIC, 0, List.of(1, 2, 3, 4))));
+        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.CANCEL)), () -> "the cancel");
+        assertTrue(succeeds(scenario, client.createTopic("again", 1, 4, 2, false)), () -> "a topic on all brokers");
+        scenario.commit(5);
+    }
+
+    private static void assertPlacedElsewhere(Scenario scenario, String topic, SimBroker drained) {
+        assertTrue(succeeds(scenario, scenario.client.client().createTopic(topic, 4, 3, 2, false)), () -> topic);
+        for (int partition = 0; partition < 4; partition++) {
+            assertEquals(
+                    false,
+                    scenario.cluster
+                            .oracle()
+                            .admin()
+                            .stateOf(topic, partition)
+                            .assignment()
+                            .contains(drained.id));
+        }
+    }
+
+    private static boolean succeedsDespiteAFailover(Scenario scenario, CompletableFuture<?> reply) {
+        SimBroker controller = scenario.controller();
+        scenario.runFor(Scenario.SECOND_NS / 500);
+        scenario.kill(controller);
+        scenario.restart(controller);
+        return succeeds(scenario, reply);
+    }
+
+    private static boolean succeeds(Scenario scenario, CompletableFuture<?> reply) {
+        scenario.await("the reply", reply::isDone);
+        return !reply.isCompletedExceptionally();
     }
 }

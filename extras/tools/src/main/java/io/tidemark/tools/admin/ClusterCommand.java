@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 /** The {@code tidemark cluster} command group. */
 @Command(
         name = "cluster",
-        description = "Describes the cluster.",
-        subcommands = {ClusterDescribeCommand.class})
+        description = "Describes and rebalances the cluster, and drains brokers.",
+        subcommands = {ClusterDescribeCommand.class, ClusterRebalanceCommand.class, ClusterDrainCommand.class})
 public final class ClusterCommand extends CommandGroup {}

@@ -3,6 +3,7 @@ package io.tidemark.tools.admin;
 import io.tidemark.client.Admin;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
+import io.tidemark.client.DrainState;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.tools.cli.ClientCommand;
 import java.time.Duration;
@@ -32,13 +33,27 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
             ClusterHealth health = ClusterHealth.of(report, counters(admin, report));
+            Map<Integer, DrainState> drained = drained(admin, report, health);
             if (json) {
-                ClusterPrinter.json(out(), report, health);
+                ClusterPrinter.json(out(), report, health, drained);
             } else {
                 ClusterPrinter.table(out(), report);
+                drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
                 ClusterPrinter.problems(out(), health);
             }
             return check && !health.isHealthy() ? 1 : 0;
+        }
+    }
+
+    /** Only the controller knows them. */
+    private Map<Integer, DrainState> drained(Admin admin, ClusterReport report, ClusterHealth health) {
+        try {
+            return report.cluster().controller() >= 0 && health.coordination().equals("available")
+                    ? admin.drainedBrokers()
+                    : Map.of();
+        } catch (TidemarkException e) {
+            err().println(e.getMessage());
+            return Map.of();
         }
     }
 

@@ -3,12 +3,14 @@ package io.tidemark.tools.admin;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.DrainState;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** Prints clusters as tables or as JSON. Stateless. */
@@ -73,13 +75,28 @@ final class ClusterPrinter {
         return broker.leaving() ? "leaving" : "running";
     }
 
-    static void json(PrintStream out, ClusterReport report, ClusterHealth health) {
-        JsonText.print(out, json -> write(json, report, health));
+    static String name(DrainState state) {
+        return state.name().toLowerCase(Locale.ROOT);
+    }
+
+    static void json(PrintStream out, ClusterReport report, ClusterHealth health, Map<Integer, DrainState> drained) {
+        JsonText.print(out, json -> {
+            json.writeStartObject();
+            for (DrainState state : DrainState.values()) {
+                JsonText.writeBrokers(
+                        json,
+                        name(state),
+                        drained.keySet().stream()
+                                .filter(id -> drained.get(id) == state)
+                                .toList());
+            }
+            write(json, report, health);
+            json.writeEndObject();
+        });
     }
 
     private static void write(JsonGenerator json, ClusterReport report, ClusterHealth health) throws IOException {
         ClusterDescription cluster = report.cluster();
-        json.writeStartObject();
         json.writeStringField("clusterId", cluster.clusterId());
         json.writeNumberField("controller", cluster.controller());
         json.writeNumberField("controllerEpoch", cluster.controllerEpoch());
@@ -119,6 +136,5 @@ final class ClusterPrinter {
             }
             json.writeEndArray();
         }
-        json.writeEndObject();
     }
 }

@@ -11,8 +11,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic reassign plan}. */
 @Command(
         name = "plan",
-        description = "Prints a JSON plan for 'start' that moves topics to the given brokers. Omits partitions "
-                + "that are already on them. Changes nothing.")
+        description = "Prints a JSON plan for 'start' that spreads topics evenly over the given brokers, with "
+                + "the fewest copies. Changes nothing.")
 final class ReassignPlanCommand extends ClientCommand implements Runnable {
 
     @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topics.")

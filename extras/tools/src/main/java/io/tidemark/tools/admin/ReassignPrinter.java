@@ -1,11 +1,13 @@
 package io.tidemark.tools.admin;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.system.Terminal;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -19,18 +21,22 @@ final class ReassignPrinter {
     static void plan(PrintStream out, List<PartitionMove> moves) {
         JsonText.print(out, json -> {
             json.writeStartObject();
-            json.writeNumberField("version", 1);
-            json.writeArrayFieldStart("partitions");
-            for (PartitionMove move : moves) {
-                json.writeStartObject();
-                json.writeStringField("topic", move.topic());
-                json.writeNumberField("partition", move.partition());
-                JsonText.writeBrokers(json, "replicas", move.replicas());
-                json.writeEndObject();
-            }
-            json.writeEndArray();
+            writePlan(json, moves);
             json.writeEndObject();
         });
+    }
+
+    static void writePlan(JsonGenerator json, List<PartitionMove> moves) throws IOException {
+        json.writeNumberField("version", 1);
+        json.writeArrayFieldStart("partitions");
+        for (PartitionMove move : moves) {
+            json.writeStartObject();
+            json.writeStringField("topic", move.topic());
+            json.writeNumberField("partition", move.partition());
+            JsonText.writeBrokers(json, "replicas", move.replicas());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
     }
 
     /** Prints changes to standard output and rejections to standard error. Returns the exit code. */

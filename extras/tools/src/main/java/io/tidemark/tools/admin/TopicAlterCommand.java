@@ -2,19 +2,27 @@ package io.tidemark.tools.admin;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
+import io.tidemark.client.MoveOptions;
+import io.tidemark.client.MoveProgress;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.tools.cli.ClientCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidemark topic alter}. */
-@Command(name = "alter", description = "Changes the configuration of a topic, without a restart.")
+@Command(
+        name = "alter",
+        description = "Changes the configuration or the replication factor of a topic, without a restart.")
 final class TopicAlterCommand extends ClientCommand implements Runnable {
+    private static final String MIN_ISR = "min.isr";
 
     @Parameters(paramLabel = "NAME", description = "The name of the topic.")
     private String name = "";
@@ -31,15 +39,34 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
             description = "Reset a setting other than min.isr to the broker default. May be repeated.")
     private List<String> reset = new ArrayList<>();
 
-    @Option(names = "--json", description = "Print the topic as JSON.")
+    @Option(
+            names = "--replication-factor",
+            paramLabel = "N",
+            description = "Add or remove replicas until each partition has N, and wait for that. Repeat it to resume.")
+    private @Nullable Integer factor;
+
+    @Mixin
+    private MoveFlags move = new MoveFlags();
+
+    @Option(names = "--json", description = "Print the topic, or with --replication-factor the moves, as JSON.")
     private boolean json;
 
     @Override
     public void run() {
         Map<String, String> changes = new TreeMap<>(config);
         reset.forEach(setting -> changes.put(setting, ""));
+        if (factor != null) {
+            if (!changes.isEmpty() && (move.isDryRun() || !changes.keySet().equals(Set.of(MIN_ISR)))) {
+                throw usageError("with --replication-factor, only min.isr can be set, and not in a dry run");
+            }
+            setFactor(factor, changes);
+            return;
+        }
         if (changes.isEmpty()) {
-            throw usageError("nothing to change: specify --config or --reset");
+            throw usageError("nothing to change: specify --config or --reset, or --replication-factor");
+        }
+        if (move.isAnySet()) {
+            throw usageError("--dry-run, --throttle and --timeout need --replication-factor");
         }
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
@@ -50,6 +77,30 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
             } else {
                 out().println("changed topic=" + name + " " + changes);
             }
+        }
+    }
+
+    /** Orders the two changes so that min ISR never exceeds the factor. */
+    private void setFactor(int replicas, Map<String, String> changes) {
+        MoveOptions options = move.options(err());
+        try (Client client = cluster.connect()) {
+            Admin admin = client.admin();
+            boolean isLower =
+                    replicas >= 1 && replicas < admin.describeTopic(name).replicationFactor();
+            alterIfNeeded(admin, isLower ? changes : Map.of());
+            MoveProgress result = admin.setReplicationFactor(name, replicas, options);
+            alterIfNeeded(admin, isLower ? Map.of() : changes);
+            move.print(out(), "changed topic=" + name + " replicationFactor=" + replicas, result, json);
+        }
+    }
+
+    /** A repeated command finds its min ISR in place. */
+    private void alterIfNeeded(Admin admin, Map<String, String> changes) {
+        if (!changes.isEmpty()
+                && admin.describeTopic(name).partitions().stream()
+                        .anyMatch(partition ->
+                                !Integer.toString(partition.minIsr()).equals(changes.get(MIN_ISR)))) {
+            admin.alterTopic(name, changes);
         }
     }
 }

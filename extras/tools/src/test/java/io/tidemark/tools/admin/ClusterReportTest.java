@@ -66,7 +66,10 @@ class ClusterReportTest {
     void shouldPrintConcernsAsJson() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         ClusterPrinter.json(
-                new PrintStream(bytes, true, StandardCharsets.UTF_8), report(), ClusterHealth.of(report(), Map.of()));
+                new PrintStream(bytes, true, StandardCharsets.UTF_8),
+                report(),
+                ClusterHealth.of(report(), Map.of()),
+                Map.of());
         String json = bytes.toString(StandardCharsets.UTF_8);
 
         assertTrue(json.contains("\"belowMinIsr\":[{\"topic\":\"t\",\"partition\":4,\"leader\":1,"), json);

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.NewTopic;
+import io.tidemark.controller.DrainBroker;
 import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.AdminCommand;
@@ -86,6 +87,13 @@ public final class AdminRequests {
 
     public static AdminCommand throttle(Map<String, String> settings, int timeoutMs) {
         return new AdminCommand(AdminOperation.REPLICATION_THROTTLE.code(), timeoutMs, "", settings, List.of());
+    }
+
+    public static AdminCommand drain(int broker, DrainBroker.Action action, int timeoutMs) {
+        final Map<String, String> settings = action == DrainBroker.Action.LIST
+                ? Map.of()
+                : Map.of(AdminSettings.BROKER_ID, Integer.toString(broker), AdminSettings.DRAIN_ACTION, action.name());
+        return new AdminCommand(AdminOperation.DRAIN_BROKER.code(), timeoutMs, "", settings, List.of());
     }
 
     public static AdminCommand alterTopic(String topic, Map<String, String> changes, int timeoutMs) {

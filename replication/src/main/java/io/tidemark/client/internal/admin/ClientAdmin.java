@@ -3,6 +3,9 @@ package io.tidemark.client.internal.admin;
 import io.tidemark.client.Admin;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ConsumerGroupDescription;
+import io.tidemark.client.DrainState;
+import io.tidemark.client.MoveOptions;
+import io.tidemark.client.MoveProgress;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.PartitionDescription;
@@ -17,6 +20,7 @@ import io.tidemark.client.internal.agent.MetadataCall;
 import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.agent.TopicNames;
+import io.tidemark.controller.DrainBroker;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
@@ -52,7 +56,7 @@ public final class ClientAdmin implements Admin {
         this.context = context;
     }
 
-    private long nowNs() {
+    long nowNs() {
         return context.clock().nanoTime();
     }
 
@@ -217,7 +221,7 @@ public final class ClientAdmin implements Admin {
     @Override
     public List<PartitionMove> planReassignment(List<String> topics, List<Integer> brokers) {
         return ReassignmentPlan.moves(
-                topics.stream().map(this::describeTopic).toList(),
+                topics.stream().distinct().map(this::describeTopic).toList(),
                 describeCluster().brokers(),
                 brokers);
     }
@@ -235,9 +239,52 @@ public final class ClientAdmin implements Admin {
                         .toList());
     }
 
+    /** No targets mean all partitions. */
+    List<PartitionOutcome> cancel(List<AdminCommand.Target> targets) {
+        return partitions("cancelling reassignments", AdminOperation.CANCEL_REASSIGNMENT, targets);
+    }
+
+    @Override
+    public MoveProgress rebalance(MoveOptions options) {
+        return new BalanceAdmin(this).rebalance(options);
+    }
+
+    @Override
+    public MoveProgress drainBrokers(List<Integer> brokers, MoveOptions options) {
+        return new BalanceAdmin(this).drain(List.copyOf(brokers), options);
+    }
+
+    @Override
+    public void cancelDrain(int broker) {
+        new BalanceAdmin(this).cancelDrain(broker);
+    }
+
+    @Override
+    public Map<Integer, DrainState> drainedBrokers() {
+        return new BalanceAdmin(this).drained();
+    }
+
+    @Override
+    public MoveProgress setReplicationFactor(String topic, int factor, MoveOptions options) {
+        return new BalanceAdmin(this).setReplicationFactor(topic, factor, options);
+    }
+
+    AdminReply drain(int broker, DrainBroker.Action action) {
+        return change(
+                action == DrainBroker.Action.LIST ? "listing drained brokers" : "draining broker " + broker,
+                AdminRequests.drain(broker, action, brokerTimeoutMs()),
+                ErrorCode.NONE,
+                deadlineNs());
+    }
+
+    ClusterLayout layout() {
+        final MetadataReplyReader reply = ask(Set.of(), 0);
+        return new ClusterLayout(reply.cluster(), reply.topics());
+    }
+
     @Override
     public List<PartitionOutcome> cancelReassignments(List<String> topics) {
-        return partitions("cancelling reassignments", AdminOperation.CANCEL_REASSIGNMENT, whole(topics));
+        return cancel(whole(topics));
     }
 
     @Override
@@ -270,7 +317,7 @@ public final class ClientAdmin implements Admin {
         return rate.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(rate));
     }
 
-    private AdminReply throttle(String verb, Map<String, String> settings) {
+    AdminReply throttle(String verb, Map<String, String> settings) {
         return change(
                 verb + " the replication throttle",
                 AdminRequests.throttle(settings, brokerTimeoutMs()),

@@ -1,0 +1,149 @@
+package io.tidemark.tools.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Admin;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.Producer;
+import io.tidemark.coordination.Await;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.AdminInboxJson;
+import io.tidemark.tools.CommandRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of docs/operations/brokers.md. The brokers run in this JVM. */
+@Timeout(240)
+class BrokersGuideTest {
+    private static final int PARTITIONS = 4;
+
+    private final LocalStore store = LocalStore.create();
+    private final Map<Integer, Broker> brokers = new TreeMap<>();
+    private int written;
+
+    @TempDir
+    Path root;
+
+    @AfterEach
+    void stopBrokers() {
+        brokers.values().forEach(Broker::close);
+    }
+
+    @Test
+    void shouldKeepRecordsAndOffsetsThroughEveryProcedure() throws IOException {
+        List.of(3, 1, 2).forEach(this::start);
+        try (Client client = Client.connect(brokers.get(3).address())) {
+            Admin admin = client.admin();
+            admin.createTopic("orders", PARTITIONS, 3);
+            var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(1));
+            admin.alterConsumerGroupOffsets("g", offsets);
+            check(client, Set.of(1, 2, 3));
+            follow("Add a broker");
+            check(client, Set.of(1, 2, 3, 4));
+
+            String plan = run("cluster drain 1 --dry-run --json", 0).out();
+            assertEquals(
+                    List.of(),
+                    AdminInboxJson.reassignments("plan", plan.getBytes(UTF_8)).problems());
+            assertTrue(run("cluster drain 1 2", 1).err().contains("too few brokers"));
+            follow("Retire a broker");
+            assertTrue(run("cluster describe --json", 0).out().contains("\"draining\":[],\"retired\":[1]"));
+            brokers.remove(1).close();
+            check(client, Set.of(2, 3, 4));
+
+            brokers.remove(2).close();
+            follow("Replace a broker");
+            follow("Change the replication factor");
+            check(client, Set.of(3, 4, 5));
+            run("topic alter orders --replication-factor 1", 1);
+            run("topic alter orders --replication-factor 1 --config min.isr=1", 0);
+            run("topic alter orders --config min.isr=2 --dry-run", 2);
+            run("cluster drain 3 --cancel", 0);
+            assertEquals(1, admin.describeTopic("orders").replicationFactor());
+            assertEquals(offsets, admin.listConsumerGroupOffsets("g"));
+            assertTrue(admin.replicationThrottle().isEmpty());
+        }
+    }
+
+    private void follow(String heading) throws IOException {
+        List<String> commands = Files.readAllLines(Path.of("../../docs/operations/brokers.md")).stream()
+                .dropWhile(line -> !line.equals("## " + heading))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("#"))
+                .filter(line -> line.startsWith("tidemark "))
+                .map(line -> line.substring("tidemark ".length()))
+                .toList();
+        assertFalse(commands.isEmpty(), heading);
+        for (String command : commands) {
+            if (command.startsWith("broker --id ")) {
+                start(Integer.parseInt(command.split(" ", -1)[2]));
+            } else {
+                run(command, 0);
+            }
+        }
+    }
+
+    private CommandRun run(String command, int exitCode) {
+        CommandRun run = CommandRun.of((command + " --brokers " + brokers.get(3).address()).split(" "));
+        assertEquals(exitCode, run.exitCode(), run.describe());
+        return run;
+    }
+
+    private void start(int id) {
+        BrokerConfig config = BrokerConfig.builder()
+                .brokerId(id)
+                .dataDirectory(root.resolve("data-" + id))
+                .coordination("local:memory")
+                .lanes(1)
+                .segmentBytes(1 << 20)
+                .build();
+        brokers.put(id, Broker.start(config, store.connect(CoordinationConfig.defaults())));
+        try (Client client = Client.connect(brokers.get(3).address())) {
+            Await.until(
+                    () -> "broker " + id,
+                    () -> client.admin().describeCluster().brokers().size() == brokers.size());
+        }
+    }
+
+    /** Checks where the replicas are, stores new records, and reads all of them. */
+    private void check(Client client, Set<Integer> holders) {
+        assertEquals(
+                holders,
+                ClusterReport.allTopics(client.admin()).stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .flatMap(partition -> partition.assignment().stream())
+                        .collect(Collectors.toSet()));
+        try (Producer producer = client.producer();
+                Consumer consumer = client.consumer()) {
+            for (int i = 0; i < PARTITIONS; i++, written++) {
+                producer.send("orders", i, null, new byte[10]).join();
+            }
+            consumer.assign("orders");
+            AtomicInteger read = new AtomicInteger();
+            Await.until(
+                    () -> written + " records, got " + read,
+                    () -> read.addAndGet(consumer.poll(Duration.ofMillis(20)).size()) == written);
+        }
+    }
+}

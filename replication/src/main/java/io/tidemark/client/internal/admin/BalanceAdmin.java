@@ -1,0 +1,237 @@
+package io.tidemark.client.internal.admin;
+
+import io.tidemark.client.DrainState;
+import io.tidemark.client.MoveOptions;
+import io.tidemark.client.MoveProgress;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.PartitionMove;
+import io.tidemark.client.PartitionOutcome;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.controller.DrainBroker.Action;
+import io.tidemark.wire.AdminCommand;
+import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Rebalances, drains brokers and changes replication factors, each as the goal of a {@link MoveRun}. */
+final class BalanceAdmin {
+    private static final long SETTING_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private final ClientAdmin admin;
+
+    BalanceAdmin(ClientAdmin admin) {
+        this.admin = admin;
+    }
+
+    MoveProgress rebalance(MoveOptions options) {
+        final MoveRun.Goal goal =
+                new MoveRun.Goal(this::planRebalance, (topic, partition) -> true, () -> {}, List.of());
+        return run(goal, options, () -> {});
+    }
+
+    /** A broker that is only restarting must not lose all of its replicas. */
+    private List<PartitionMove> planRebalance(ClusterLayout layout) {
+        final Set<Integer> drained = drained().keySet();
+        final List<Integer> down = layout.down(layout.partitions()
+                .flatMap(partition -> partition.assignment().stream())
+                .filter(broker -> !drained.contains(broker)));
+        if (!down.isEmpty()) {
+            throw new IllegalArgumentException("cannot rebalance while brokers with replicas are down: brokers=" + down
+                    + "; start them, or drain them");
+        }
+        return ReassignmentPlan.rebalance(layout.topics(), layout.eligible(drained));
+    }
+
+    MoveProgress drain(List<Integer> brokers, MoveOptions options) {
+        if (brokers.isEmpty()) {
+            throw new IllegalArgumentException("no brokers given: brokers=[]; specify at least one");
+        }
+        brokers.forEach(broker -> drainStep(broker, Action.CHECK));
+        final MoveRun.Goal goal = new MoveRun.Goal(
+                layout -> planDrain(layout, brokers),
+                (topic, partition) -> ReassignmentPlan.holders(partition).anyMatch(brokers::contains),
+                () -> requireNotCancelled(brokers),
+                List.of());
+        final MoveProgress result =
+                run(goal, options, () -> brokers.forEach(broker -> drainStep(broker, Action.START)));
+        if (!options.isDryRun()) {
+            brokers.forEach(broker -> drainStep(broker, Action.RETIRE));
+        }
+        return result;
+    }
+
+    private List<PartitionMove> planDrain(ClusterLayout layout, List<Integer> brokers) {
+        final Set<Integer> drained = new HashSet<>(drained().keySet());
+        drained.addAll(brokers);
+        if (layout.eligible(drained).isEmpty()) {
+            throw new IllegalArgumentException("too few brokers: no running broker would remain, brokers=" + brokers
+                    + "; start another one first");
+        }
+        return ReassignmentPlan.drain(layout.topics(), layout.eligible(drained), brokers, drained);
+    }
+
+    /** Another run may have retired a broker, which is then not listed unless it is running. */
+    private void requireNotCancelled(List<Integer> brokers) {
+        final Set<Integer> drained = drained().keySet();
+        brokers.stream().filter(broker -> !drained.contains(broker)).forEach(id -> drainStep(id, Action.RETIRE));
+    }
+
+    void cancelDrain(int broker) {
+        final boolean wasDraining = drainStep(broker, Action.CHECK).get(broker) == DrainState.DRAINING;
+        drainStep(broker, Action.CANCEL);
+        if (!wasDraining) {
+            return;
+        }
+        final List<AdminCommand.Target> restored = new ArrayList<>();
+        for (TopicDescription topic : admin.layout().topics()) {
+            for (PartitionDescription partition : topic.partitions()) {
+                if (partition.removing().contains(broker)) {
+                    restored.add(new AdminCommand.Target(topic.name(), partition.partition(), List.of()));
+                }
+            }
+        }
+        final List<PartitionOutcome> outcomes = restored.isEmpty() ? List.of() : admin.cancel(restored);
+        restoreThrottle();
+        for (PartitionOutcome outcome : outcomes) {
+            if (!outcome.isMet() && outcome.code() != ErrorCode.UNKNOWN_TOPIC) {
+                throw new TidemarkException(
+                        outcome.code(),
+                        "the drain is cancelled, but a reassignment continues: " + outcome.message(),
+                        null,
+                        true);
+            }
+        }
+    }
+
+    MoveProgress setReplicationFactor(String name, int factor, MoveOptions options) {
+        if (factor < 1) {
+            throw new IllegalArgumentException("invalid replication factor: topic=" + name + ", replicationFactor="
+                    + factor + "; choose 1 or more");
+        }
+        final TopicDescription before = requireMinIsrAtMost(name, factor);
+        final MoveRun.Goal goal = new MoveRun.Goal(
+                layout -> planFactor(layout, before, factor),
+                (topic, partition) -> topic.name().equals(name),
+                () -> {},
+                List.of(name));
+        return run(goal, options, () -> {});
+    }
+
+    /** Waits briefly, because a min ISR that was just lowered reaches the partitions after the reply. */
+    private TopicDescription requireMinIsrAtMost(String name, int factor) {
+        final long startNs = admin.nowNs();
+        while (true) {
+            final TopicDescription topic = admin.describeTopic(name);
+            final int minIsr = topic.partitions().stream()
+                    .mapToInt(partition ->
+                            Math.min(partition.minIsr(), partition.assignment().size()))
+                    .max()
+                    .orElse(1);
+            if (minIsr <= factor) {
+                return topic;
+            }
+            if (admin.nowNs() - startNs > SETTING_WAIT_NS) {
+                throw new IllegalArgumentException("the replication factor would be below min ISR: topic=" + name
+                        + ", replicationFactor=" + factor + ", min.isr=" + minIsr
+                        + "; lower min.isr first, if fewer copies of an acknowledged record are enough");
+            }
+            LockSupport.parkNanos(SETTING_WAIT_NS / 50);
+        }
+    }
+
+    private List<PartitionMove> planFactor(ClusterLayout layout, TopicDescription before, int factor) {
+        final TopicDescription topic = layout.topic(before.name());
+        if (topic == null || !topic.topicId().equals(before.topicId())) {
+            throw new UnknownTopicException("the topic was deleted: topic=" + before.name());
+        }
+        final Set<Integer> drained = drained().keySet();
+        return ReassignmentPlan.resize(topic, factor, layout.topics(), layout.eligible(drained), drained);
+    }
+
+    /** Nothing changes unless the first plan succeeds. */
+    private MoveProgress run(MoveRun.Goal goal, MoveOptions options, Runnable begin) {
+        final MoveRun run = new MoveRun(admin, goal, options);
+        final MoveProgress plan = run.plan();
+        if (options.isDryRun()) {
+            return plan;
+        }
+        begin.run();
+        final OptionalLong rate = options.throttle();
+        final Runnable restore = rate.isPresent() ? setThrottle(rate.getAsLong()) : this::restoreThrottle;
+        final MoveProgress result;
+        try {
+            result = run.complete();
+        } catch (TidemarkException failure) {
+            if (!run.hasStartedMoves() || failure instanceof UnknownTopicException) {
+                try {
+                    restore.run();
+                } catch (TidemarkException another) {
+                    failure.addSuppressed(another);
+                }
+            }
+            throw failure;
+        }
+        restore.run();
+        return result;
+    }
+
+    /** Returns what restores the previous throttle. The controller saves that, unless it is of an earlier release. */
+    private Runnable setThrottle(long rate) {
+        try {
+            admin.throttle(
+                    "setting",
+                    Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(rate), AdminSettings.TEMPORARY, "true"));
+            return this::restoreThrottle;
+        } catch (TidemarkException failure) {
+            ignoreOlderController(failure);
+            final OptionalLong before = admin.replicationThrottle();
+            admin.setReplicationThrottle(rate);
+            return () -> before.ifPresentOrElse(admin::setReplicationThrottle, admin::clearReplicationThrottle);
+        }
+    }
+
+    /** Also ends the temporary throttle of an interrupted run. */
+    private void restoreThrottle() {
+        try {
+            admin.throttle("restoring", Map.of(AdminSettings.THROTTLE_BYTES, "", AdminSettings.TEMPORARY, "true"));
+        } catch (TidemarkException failure) {
+            ignoreOlderController(failure);
+        }
+    }
+
+    Map<Integer, DrainState> drained() {
+        try {
+            return drainStep(0, Action.LIST);
+        } catch (TidemarkException failure) {
+            ignoreOlderController(failure);
+            return Map.of();
+        }
+    }
+
+    /** A controller of an earlier release rejects these valid requests, and has neither drains nor saved throttles. */
+    private static void ignoreOlderController(TidemarkException failure) {
+        if (failure.reason() != ErrorCode.INVALID_REQUEST) {
+            throw failure;
+        }
+    }
+
+    private Map<Integer, DrainState> drainStep(int broker, Action action) {
+        final Map<Integer, DrainState> states = new TreeMap<>();
+        for (AdminReply.Result result : admin.drain(broker, action).results()) {
+            states.put(result.partition(), DrainState.valueOf(result.message()));
+        }
+        return Collections.unmodifiableMap(states);
+    }
+}

@@ -1,0 +1,329 @@
+package io.tidemark.client.internal.admin;
+
+import io.tidemark.client.MoveOptions;
+import io.tidemark.client.MoveProgress;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.PartitionMove;
+import io.tidemark.client.PartitionOutcome;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out plans until nothing is left to move, and then elects the preferred leaders. All lasting state is in the
+ * partition states, so another run continues an interrupted one. Runs on the caller's thread.
+ */
+final class MoveRun {
+    /** Bounds the size of a request, the concurrent copies, and the work that a cancellation discards. */
+    private static final int IN_FLIGHT_MAX = 200;
+
+    /** Other changes of the cluster can require a new plan, but must not keep a run alive for ever. */
+    private static final int PLANS_MAX = 100;
+
+    /** Long enough for a broker to restart. */
+    private static final long BLOCKED_MAX_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /**
+     * What a run has to achieve.
+     *
+     * @param plan returns the moves that are still needed
+     * @param covers selects the partitions whose reassignments the run awaits, whoever started them
+     * @param check throws if the run must end
+     * @param topics those whose preferred leaders are elected; empty for all
+     */
+    record Goal(
+            Function<ClusterLayout, List<PartitionMove>> plan,
+            BiPredicate<TopicDescription, PartitionDescription> covers,
+            Runnable check,
+            List<String> topics) {}
+
+    /** A move and the state that it was planned for. */
+    private record Step(PartitionMove move, UUID topicId, PartitionDescription basis) {
+        /** Returns null if the topic was deleted. */
+        @Nullable
+        PartitionDescription in(ClusterLayout layout) {
+            final TopicDescription topic = layout.topic(move.topic());
+            return topic == null
+                            || !topic.topicId().equals(topicId)
+                            || move.partition() >= topic.partitions().size()
+                    ? null
+                    : topic.partitions().get(move.partition());
+        }
+    }
+
+    private final ClientAdmin admin;
+    private final Goal goal;
+    private final MoveOptions options;
+    private final long startNs;
+    private final Map<TopicPartition, PartitionMove> planned = new LinkedHashMap<>();
+    private final Map<TopicPartition, Step> queued = new LinkedHashMap<>();
+    private final Map<TopicPartition, Step> started = new LinkedHashMap<>();
+    private final Set<Integer> waitingFor = new TreeSet<>();
+    private Set<Integer> plannedBrokers = Set.of();
+    private @Nullable MoveProgress reported;
+    private int copies;
+    private int plans;
+    private long pauseNs = PAUSE_MIN_NS;
+    private long unblockedNs;
+    /** The latest reason why the run cannot proceed. */
+    private String obstacle = "the brokers do not report the reassignments";
+
+    MoveRun(ClientAdmin admin, Goal goal, MoveOptions options) {
+        this.admin = admin;
+        this.goal = goal;
+        this.options = options;
+        startNs = admin.nowNs();
+        unblockedNs = startNs;
+    }
+
+    /** Makes the first plan, and changes nothing. */
+    MoveProgress plan() {
+        plan(admin.layout());
+        return progress();
+    }
+
+    boolean hasStartedMoves() {
+        return !started.isEmpty();
+    }
+
+    /** Continues after {@link #plan()} until the goal is reached. */
+    MoveProgress complete() {
+        while (true) {
+            try {
+                if (advance()) {
+                    return progress();
+                }
+            } catch (TidemarkException failure) {
+                if (!failure.retriable() || Thread.currentThread().isInterrupted()) {
+                    throw failure;
+                }
+                obstacle = String.valueOf(failure.getMessage());
+            }
+            pause();
+        }
+    }
+
+    private boolean advance() {
+        goal.check().run();
+        final ClusterLayout layout = admin.layout();
+        waitingFor.clear();
+        started.values().removeIf(step -> hasEnded(step, layout));
+        queued.values().removeIf(step -> isOutdated(step, layout));
+        final Set<TopicPartition> active = new HashSet<>(started.keySet());
+        final int copying = survey(layout, active);
+        final boolean isIdle = active.isEmpty() && queued.isEmpty();
+        if (isIdle || !layout.running().equals(plannedBrokers)) {
+            replan(layout, isIdle);
+        }
+        if (startNext(layout, IN_FLIGHT_MAX - Math.max(copying, started.size())) || copying > 0) {
+            unblockedNs = admin.nowNs();
+        }
+        report();
+        return isIdle && queued.isEmpty() && started.isEmpty() && electLeaders(layout);
+    }
+
+    /** Adds the covered reassignments to {@code active}, and returns how many of all active ones can proceed. */
+    private int survey(ClusterLayout layout, Set<TopicPartition> active) {
+        int copying = 0;
+        for (TopicDescription topic : layout.topics()) {
+            for (PartitionDescription partition : topic.partitions()) {
+                final TopicPartition name = new TopicPartition(topic.name(), partition.partition());
+                if (partition.isReassigning()
+                        && (active.contains(name) || goal.covers().test(topic, partition))) {
+                    active.add(name);
+                    copying += isBlocked(name, partition, ReassignmentPlan.target(partition), layout) ? 0 : 1;
+                }
+            }
+        }
+        return copying;
+    }
+
+    /** A broker that is down may return, so the old plan stays if the others are too few for a new one. */
+    private void replan(ClusterLayout layout, boolean isIdle) {
+        try {
+            plan(layout);
+        } catch (IllegalArgumentException impossible) {
+            plannedBrokers = layout.running();
+            if (isIdle) {
+                throw new TidemarkException(
+                        ErrorCode.NOT_ENOUGH_REPLICAS, String.valueOf(impossible.getMessage()), impossible);
+            }
+        }
+    }
+
+    private void plan(ClusterLayout layout) {
+        final List<PartitionMove> moves = goal.plan().apply(layout);
+        if (!moves.isEmpty() && ++plans > PLANS_MAX) {
+            throw incomplete(ErrorCode.INVALID_REQUEST, "other changes keep undoing the reassignments: plans=" + plans);
+        }
+        plannedBrokers = layout.running();
+        for (Map.Entry<TopicPartition, Step> dropped : queued.entrySet()) {
+            planned.remove(dropped.getKey());
+            copies -= copiesOf(dropped.getValue());
+        }
+        queued.clear();
+        for (PartitionMove move : moves) {
+            final TopicDescription topic = layout.topic(move.topic());
+            if (topic != null) {
+                final Step step =
+                        new Step(move, topic.topicId(), topic.partitions().get(move.partition()));
+                planned.put(nameOf(move), move);
+                started.remove(nameOf(move));
+                queued.put(nameOf(move), step);
+                copies += copiesOf(step);
+            }
+        }
+    }
+
+    private static int copiesOf(Step step) {
+        return (int) step.move().replicas().stream()
+                .filter(broker -> ReassignmentPlan.holders(step.basis()).noneMatch(broker::equals))
+                .count();
+    }
+
+    private static TopicPartition nameOf(PartitionMove move) {
+        return new TopicPartition(move.topic(), move.partition());
+    }
+
+    /** The layout may be older than the start. After two more writes, the move may have been cancelled or replaced. */
+    private static boolean hasEnded(Step step, ClusterLayout layout) {
+        final PartitionDescription now = step.in(layout);
+        return now == null
+                || (!now.isReassigning()
+                        && (now.assignment().equals(step.move().replicas())
+                                || now.partitionEpoch() > step.basis().partitionEpoch() + 1));
+    }
+
+    private static boolean isOutdated(Step step, ClusterLayout layout) {
+        final PartitionDescription now = step.in(layout);
+        return now == null
+                || !Set.copyOf(ReassignmentPlan.target(now)).equals(Set.copyOf(ReassignmentPlan.target(step.basis())));
+    }
+
+    private boolean isBlocked(
+            TopicPartition name, PartitionDescription partition, List<Integer> target, ClusterLayout layout) {
+        final boolean isOffline = layout.isOffline(partition);
+        final List<Integer> down = layout.down(isOffline ? ReassignmentPlan.holders(partition) : target.stream());
+        waitingFor.addAll(down);
+        if (isOffline) {
+            obstacle = "a partition has no leader to copy from: partition=" + name + ", downBrokers=" + down
+                    + "; start a broker that has its records, or delete the topic";
+        } else if (!down.isEmpty()) {
+            obstacle = "a reassignment needs brokers that are down: partition=" + name + ", downBrokers=" + down
+                    + "; start them, or drain them too";
+        }
+        return isOffline || !down.isEmpty();
+    }
+
+    /** Skips blocked moves: an empty replica of an offline partition could win an unclean election. */
+    private boolean startNext(ClusterLayout layout, int room) {
+        final List<PartitionMove> batch = new ArrayList<>();
+        for (Step step : queued.values()) {
+            final PartitionMove move = step.move();
+            final PartitionDescription now = step.in(layout);
+            if (batch.size() < room && now != null && !isBlocked(nameOf(move), now, move.replicas(), layout)) {
+                batch.add(move);
+            }
+        }
+        boolean hasStarted = false;
+        for (PartitionOutcome outcome : batch.isEmpty() ? List.<PartitionOutcome>of() : admin.reassign(batch)) {
+            final TopicPartition name = new TopicPartition(outcome.topic(), outcome.partition());
+            if (outcome.isMet()) {
+                final Step step = queued.remove(name);
+                if (step != null) {
+                    started.put(name, step);
+                }
+                hasStarted = true;
+            } else {
+                obstacle = outcome.message();
+            }
+        }
+        return hasStarted;
+    }
+
+    /** Returns true once every preferred leader that is able to lead does so. */
+    private boolean electLeaders(ClusterLayout layout) {
+        final boolean isDone = layout.topics().stream()
+                .filter(topic -> goal.topics().isEmpty() || goal.topics().contains(topic.name()))
+                .flatMap(topic -> topic.partitions().stream())
+                .noneMatch(partition -> {
+                    final int preferred = partition.assignment().get(0);
+                    return partition.leader() != preferred
+                            && !partition.isReassigning()
+                            && partition.isr().contains(preferred)
+                            && layout.running().contains(preferred);
+                });
+        if (!isDone) {
+            obstacle = Stream.concat(
+                            admin.electPreferred(goal.topics()).stream()
+                                    .filter(outcome -> !outcome.isMet())
+                                    .map(PartitionOutcome::message),
+                            Stream.of("the preferred leaders do not keep their leaderships"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+        return isDone;
+    }
+
+    private MoveProgress progress() {
+        return new MoveProgress(
+                List.copyOf(planned.values()),
+                copies,
+                planned.size() - queued.size() - started.size(),
+                List.copyOf(waitingFor));
+    }
+
+    private void report() {
+        final MoveProgress progress = progress();
+        if (!progress.equals(reported)) {
+            reported = progress;
+            pauseNs = PAUSE_MIN_NS;
+            options.progress().accept(progress);
+        }
+    }
+
+    private void pause() {
+        final long nowNs = admin.nowNs();
+        if (nowNs - unblockedNs > BLOCKED_MAX_NS) {
+            throw incomplete(ErrorCode.REPLICAS_NOT_READY, obstacle);
+        }
+        final Duration elapsed = Duration.ofNanos(nowNs - startNs);
+        if (options.timeout().filter(limit -> elapsed.compareTo(limit) > 0).isPresent()) {
+            throw incomplete(
+                    ErrorCode.REQUEST_TIMED_OUT, waitingFor.isEmpty() ? "timed out" : "timed out, " + obstacle);
+        }
+        LockSupport.parkNanos(pauseNs);
+        pauseNs = Math.min(PAUSE_MAX_NS, pauseNs + pauseNs / 2);
+        if (Thread.currentThread().isInterrupted()) {
+            throw incomplete(ErrorCode.REQUEST_TIMED_OUT, "interrupted");
+        }
+    }
+
+    private TidemarkException incomplete(ErrorCode code, String reason) {
+        return new TidemarkException(
+                code,
+                reason + "; completed=" + progress().completed() + ", planned=" + planned.size()
+                        + "; reassignments that have started continue, repeat the operation to resume",
+                null,
+                true);
+    }
+}
