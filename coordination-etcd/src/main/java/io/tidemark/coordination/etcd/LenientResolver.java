@@ -11,6 +11,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves a host name that gRPC rejects because {@link URI} does, such as {@code app_etcd_1}. One lookup is enough,
@@ -31,14 +32,24 @@ final class LenientResolver extends NameResolver.Factory {
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
         return new NameResolver() {
+            private @Nullable Listener2 listener;
+
             @Override
             public String getServiceAuthority() {
                 return member.host();
             }
 
             @Override
-            public void start(Listener2 listener) {
-                Objects.requireNonNull(args.getOffloadExecutor()).execute(() -> resolve(listener));
+            public void start(Listener2 started) {
+                listener = started;
+                refresh();
+            }
+
+            /** Called after a connection fails, when the name may have a new address. */
+            @Override
+            public void refresh() {
+                Listener2 current = Objects.requireNonNull(listener);
+                Objects.requireNonNull(args.getOffloadExecutor()).execute(() -> resolve(current));
             }
 
             @Override

@@ -22,6 +22,7 @@ import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.user.UserCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -53,6 +54,8 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     /** A strong reference: the JDK loses the level of a logger that is garbage collected. */
     private static final Logger GRPC = Logger.getLogger("io.grpc");
 
+    private static final String NAME_CACHE_SECONDS = "2";
+
     private final Terminal terminal;
 
     @Spec
@@ -74,7 +77,20 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         }
         // gRPC logs its choice of socket type at INFO, bypassing logback.
         GRPC.setLevel(Level.WARNING);
+        limitNameCache("networkaddress.cache.ttl", "sun.net.inetaddr.ttl");
+        limitNameCache("networkaddress.cache.negative.ttl", "sun.net.inetaddr.negative.ttl");
         System.exit(run(Terminal.standard(), args));
+    }
+
+    /** Lets this JVM find a peer's new address within seconds, unless the operator has chosen a time. */
+    private static void limitNameCache(String securityProperty, String systemProperty) {
+        String chosen = System.getProperty(systemProperty);
+        String configured = Security.getProperty(securityProperty);
+        // The JDK's own java.security sets the negative time to 10.
+        boolean isDefault = configured == null || (securityProperty.contains("negative") && configured.equals("10"));
+        if (isDefault) {
+            Security.setProperty(securityProperty, chosen == null ? NAME_CACHE_SECONDS : chosen);
+        }
     }
 
     /** Runs a command and returns its exit code. */

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthenticationException;
+import io.tidemark.client.BrokerDescription;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.AuthenticationFailure;
 import io.tidemark.transport.Connection;
@@ -64,6 +65,8 @@ public final class BrokerConnection implements ConnectionHandler {
     private long nowNs;
     private long retryAtNs;
     private int lateReads;
+    private int peerId = -1;
+    private long peerIncarnation;
     private int peerVersion;
     private int batchBytesMax;
     private boolean paused;
@@ -266,6 +269,19 @@ public final class BrokerConnection implements ConnectionHandler {
         return overdue;
     }
 
+    /**
+     * Drops a silent connection to a broker that has registered again since the handshake. If its host vanished,
+     * nothing else closes the connection, and its name may have a new address.
+     */
+    void dropIfReplaced(MetadataSnapshot view) {
+        for (BrokerDescription broker : view.cluster().brokers()) {
+            if (broker.id() == peerId && broker.incarnation() > peerIncarnation) {
+                drop("no reply, and the broker has a new incarnation");
+                return;
+            }
+        }
+    }
+
     /** Closes the connection and fails its requests. */
     void drop(String reason) {
         final Connection current = connection;
@@ -382,6 +398,8 @@ public final class BrokerConnection implements ConnectionHandler {
             return;
         }
         cluster.onPrincipal(reply.message());
+        peerId = reply.brokerId();
+        peerIncarnation = reply.incarnation();
         peerVersion = reply.actingVersion();
         final boolean hasLimit = reply.batchBytesMax() > 0;
         batchBytesMax = hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;

@@ -144,10 +144,13 @@ public final class BrokerConnections {
     }
 
     /** Redirects overdue requests where possible, and returns whether there were any. */
-    boolean checkOverdue(long nowNs) {
+    boolean checkOverdue(MetadataSnapshot view, long nowNs) {
         boolean overdue = false;
         for (BrokerConnection connection : connections.values()) {
-            overdue |= connection.checkOverdue(nowNs);
+            if (connection.checkOverdue(nowNs)) {
+                overdue = true;
+                connection.dropIfReplaced(view);
+            }
         }
         return overdue;
     }

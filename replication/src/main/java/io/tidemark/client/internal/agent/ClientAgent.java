@@ -207,7 +207,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
         if (Deadlines.passed(nowNs, deadlinesAtNs)) {
             deadlinesAtNs = Deadlines.after(nowNs, DEADLINES_NS);
             current.connections.checkDeadlines(nowNs);
-            if (current.connections.checkOverdue(nowNs)) {
+            if (current.connections.checkOverdue(current.metadata.view(), nowNs)) {
                 current.metadata.poll();
             }
             if (discovery != null) {
