@@ -284,6 +284,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.SESSION_TTL.get(values.byName);
     }
 
+    /** Returns how long another broker may be silent before it is suspected; {@link LogConfig#FOREVER} if off. */
+    public Duration brokerSilenceMax() {
+        return BrokerSetting.BROKER_SILENCE_MAX.get(values.byName);
+    }
+
     /** Returns how long a follower may lag before it is removed from the ISR. */
     public Duration replicaLagMax() {
         return BrokerSetting.REPLICA_LAG_MAX.get(values.byName);
@@ -669,6 +674,16 @@ public record BrokerConfig(BrokerConfig.Values values) {
          */
         public Builder sessionTtl(Duration value) {
             return set(BrokerSetting.SESSION_TTL, value);
+        }
+
+        /**
+         * Sets how long another broker may be silent. One that two brokers have not heard from for this long loses its
+         * leaderships and leaves the ISRs. A wrong suspicion loses nothing acknowledged with acks ALL, but can lose
+         * records acknowledged with acks LEADER. Set it on all brokers, of which there must be three or more. 100 ms to
+         * 10 min; default {@link LogConfig#FOREVER}, which is off. Key: {@code broker.silence.max.ms} (-1 for off).
+         */
+        public Builder brokerSilenceMax(Duration value) {
+            return set(BrokerSetting.BROKER_SILENCE_MAX, value);
         }
 
         /**

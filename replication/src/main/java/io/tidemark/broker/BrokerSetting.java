@@ -94,6 +94,16 @@ record BrokerSetting<T>(
             MIB);
     static final BrokerSetting<Duration> SESSION_TTL =
             duration("sessionTtl", "session.ttl.ms", ofSeconds(6), ofMillis(200), ofMinutes(10));
+    static final BrokerSetting<Duration> BROKER_SILENCE_MAX = of(
+            "brokerSilenceMax",
+            "broker.silence.max.ms",
+            LogConfig.FOREVER,
+            BrokerSetting::parseTimeLimit,
+            (value, problems) -> {
+                if (!value.equals(LogConfig.FOREVER)) {
+                    problems.checkDuration("brokerSilenceMax", value, ofMillis(100), ofMinutes(10));
+                }
+            });
     static final BrokerSetting<Duration> REPLICA_LAG_MAX =
             duration("replicaLagMax", "replica.lag.max.ms", ofSeconds(10), ofSeconds(1), ofHours(1));
     static final BrokerSetting<Long> REPLICA_LAG_MAX_RECORDS =

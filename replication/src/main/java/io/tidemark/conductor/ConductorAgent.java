@@ -6,6 +6,7 @@ import io.tidemark.image.ClusterImage;
 import io.tidemark.image.Endpoint;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ConductorProxy;
 import io.tidemark.pipeline.LaneAgent;
 import java.util.List;
@@ -218,6 +219,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     @Override
     public void laterEpochSeen(PartitionId id, int leaderEpoch) {
         state.missedElections().report(id, leaderEpoch);
+    }
+
+    @Override
+    public List<Replica> unheard() {
+        return state.view().unheard();
     }
 
     @Override

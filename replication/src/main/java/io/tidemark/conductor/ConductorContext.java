@@ -48,6 +48,7 @@ public record ConductorContext(
      * @param rack may be empty
      * @param storageId identifies the data directory
      * @param sessionTtl the requested session timeout
+     * @param silenceMaxNs how long another broker may be silent before it is suspected; 0 for no limit
      * @param leaveTimeout the time allowed for the handover in a controlled shutdown
      * @param outlivesSessions whether the lanes keep serving between session expiry and the next registration
      */
@@ -58,6 +59,7 @@ public record ConductorContext(
             String storageId,
             Path dataDirectory,
             Duration sessionTtl,
+            long silenceMaxNs,
             Duration leaveTimeout,
             TopicDefaults topicDefaults,
             boolean isDeletionAllowed,

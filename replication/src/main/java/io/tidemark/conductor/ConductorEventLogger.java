@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.session.BrokerIdInUseException;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.coordination.CoordinationException;
@@ -12,6 +13,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.OutdatedReplicaException;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.WireFormatException;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,6 +37,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     private final ClusterChangeLogger changes;
     private final Supplier<Map<String, Long>> laneCounters;
     private final AtomicLong controllerTerms = new AtomicLong();
+    private final AtomicLong suspicions = new AtomicLong();
     private final AtomicLong droppedRequests = new AtomicLong();
     private final AtomicLong laneStalls = new AtomicLong();
     private final AtomicLong conductorStalls = new AtomicLong();
@@ -67,6 +70,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     Map<String, Long> counters() {
         Map<String, Long> all = new TreeMap<>(laneCounters.get());
         all.put("controller.terms", controllerTerms.get());
+        all.put("broker.suspicions", suspicions.get());
         all.put("conductor.dropped", droppedRequests.get());
         all.put("replicas.broken", brokenReplicas);
         all.put("lane.stalls", laneStalls.get());
@@ -238,6 +242,42 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
 
     void evicted(Replica controller, Set<Replica> witnesses) {
         LOG.info("Broker {} evicted controller {}: it is unreachable; witnesses={}", brokerId, controller, witnesses);
+    }
+
+    void silenceLimit(long limitNs) {
+        if (limitNs > 0) {
+            LOG.info(
+                    "Broker {} suspects silent brokers: broker.silence.max.ms={}; this needs three or more brokers,"
+                            + " and a wrong suspicion can lose records acknowledged with acks LEADER",
+                    brokerId,
+                    limitNs / 1_000_000);
+        }
+    }
+
+    void suspected(Replica process, List<Replica> witnesses) {
+        suspicions.incrementAndGet();
+        LOG.warn(
+                "Broker {} suspects broker {}: it has not replied within broker.silence.max.ms; incarnation={},"
+                        + " witnesses={}; it loses its leaderships, and records that it acknowledges with acks LEADER"
+                        + " may be lost",
+                brokerId,
+                process.broker(),
+                process.incarnation(),
+                witnesses);
+    }
+
+    void cleared(Replica process) {
+        LOG.info("Broker {} stopped suspecting broker {}", brokerId, process.broker());
+    }
+
+    void isolatedLeaderReplaced(Replica leader, StoredPartition written) {
+        batcher.add(
+                Level.WARN,
+                "Replacing the leader of",
+                written.topic().name() + "-" + written.id().partition(),
+                " with broker " + written.state().leader().broker(),
+                () -> "broker " + leader.broker() + " is unreachable and below min ISR; records that it acknowledged"
+                        + " with acks LEADER and did not replicate are lost; check the network between the brokers");
     }
 
     void elected(long epoch) {

@@ -9,6 +9,9 @@ import io.tidemark.conductor.controller.ControllerContext;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.failure.ControllerEviction;
 import io.tidemark.conductor.failure.FailureDetector;
+import io.tidemark.conductor.failure.IsolatedLeaders;
+import io.tidemark.conductor.failure.PeerContext;
+import io.tidemark.conductor.failure.SilenceDetector;
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.ControlledShutdown;
@@ -52,6 +55,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
     private final IsrProposals proposals;
     private final ControllerDriver controller;
     private final FailureDetector detector;
+    private final SilenceDetector silence;
+    private final IsolatedLeaders isolatedLeaders;
     private final Incarnations incarnations;
     private final BrokerSession session;
     private final MoveParticipant moves;
@@ -95,13 +100,13 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         controller = new ControllerDriver(
                 brokerId, newControllerContext(handshakes), new ControllerListener(this, metadata, roles, disk, log));
         FailureListener failures = new FailureListener(this, lanes, log);
-        detector = new FailureDetector(
-                transport,
-                handshakes,
-                view,
-                controller,
-                new ControllerEviction(coordination, calls, failures),
-                failures);
+        ControllerEviction eviction = new ControllerEviction(coordination, calls, failures);
+        detector = new FailureDetector(transport, handshakes, view, controller, eviction, failures);
+        PeerContext peers = new PeerContext(transport, handshakes, view, eviction);
+        SilenceListener silences = new SilenceListener(this, lanes, metadata, controller, log);
+        silence = new SilenceDetector(peers, self.silenceMaxNs(), silences, nowNs);
+        log.silenceLimit(self.silenceMaxNs());
+        isolatedLeaders = new IsolatedLeaders(peers, coordination, calls, silences, nowNs);
 
         incarnations = new Incarnations(state, lanes, handshakes, roles, metadata, proposals, controller);
         session = new BrokerSession(
@@ -165,6 +170,8 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
             count += proposals.tick(nowNs);
             count += controller.tick(nowNs);
             count += detector.tick(nowNs);
+            silence.tick(nowNs);
+            isolatedLeaders.tick(nowNs);
             count += metadata.tick(nowNs);
             count += state.missedElections().tick(metadata, nowNs);
             count += failedReplicas.tick(nowNs);
@@ -181,7 +188,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
                 || detector.isBusy()
                 || shutdown.isInFlight()
                 || session.state() == BrokerSession.State.WAITING;
-        transport.park(isBusy ? PARK_BUSY_NS : PARK_NS);
+        transport.park(isBusy ? PARK_BUSY_NS : Math.min(PARK_NS, silence.parkMaxNs()));
     }
 
     /** Returns whether the broker is registered, knows the cluster and has its roles. */
@@ -221,6 +228,7 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
 
     void connectionLost(int broker, long incarnation) {
         detector.connectionLost(broker, incarnation, nowNs);
+        isolatedLeaders.connectionLost(broker);
     }
 
     /** Aborts a live move of the metadata, if there is one, because it would delay the failover. */

@@ -317,7 +317,8 @@ final class ControlRequests {
                     .correlationId(correlationId)
                     .brokerId(process.broker())
                     .incarnation(process.incarnation())
-                    .isDead((short) (isDead ? 1 : 0));
+                    .isDead((short) (isDead ? 1 : 0))
+                    .unheardCount(0);
             host.reply(connectionId, writer.copy());
         });
     }

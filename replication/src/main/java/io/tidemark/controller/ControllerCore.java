@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -85,6 +86,14 @@ public final class ControllerCore {
     /** Records that the witnesses, this controller among them, independently found a registered process dead. */
     public void onProcessDead(Replica process, Collection<Replica> witnesses) {
         if (!resigned && dead.add(process, witnesses)) {
+            partitions.values().forEach(this::decide);
+        }
+    }
+
+    /** Replaces the processes that are suspected (R13a), and those to which this controller cannot connect. */
+    public void onUnresponsive(Set<Replica> suspected, Set<Replica> unreachable) {
+        balance.exclude(suspected, unreachable);
+        if (!resigned && dead.replaceSuspected(suspected)) {
             partitions.values().forEach(this::decide);
         }
     }

@@ -17,12 +17,15 @@ import java.util.TreeMap;
  * <p>One witness could be seeing its own network failure, so two are required: the controller is one, and at least one
  * is in the partition's stored ISR. Reports apply to one incarnation, so they move a leadership at most once.
  *
+ * <p>A process that is suspected of being silent (R13a) counts as dead, but only while the suspicion lasts.
+ *
  * <p>Not thread-safe. Holds at most one entry per broker.
  */
 final class DeadProcesses {
     static final int WITNESSES_MIN = 2;
 
     private final Map<Integer, Death> deaths = new HashMap<>();
+    private Set<Replica> suspected = Set.of();
 
     private record Death(long incarnation, Set<Replica> witnesses) {}
 
@@ -41,6 +44,17 @@ final class DeadProcesses {
         all.removeIf(witness -> witness.broker() == process.broker());
         deaths.put(process.broker(), new Death(process.incarnation(), all));
         return all.size() > before;
+    }
+
+    /** Replaces the suspected processes, and returns whether they have changed. */
+    boolean replaceSuspected(Set<Replica> processes) {
+        boolean isChanged = !suspected.equals(processes);
+        suspected = Set.copyOf(processes);
+        return isChanged;
+    }
+
+    boolean isSuspected(Replica process) {
+        return suspected.contains(process);
     }
 
     /** Discards reports about a process that has rejoined the ISR, which proves them false. */
@@ -68,7 +82,7 @@ final class DeadProcesses {
                 && state.isr().stream().anyMatch(death.witnesses::contains);
     }
 
-    /** Returns a copy of the map without the confirmed dead brokers. */
+    /** Returns a copy of the map without the confirmed dead and the suspected brokers. */
     Map<Integer, BrokerRegistration> without(Map<Integer, BrokerRegistration> brokers) {
         Map<Integer, BrokerRegistration> liveBrokers = new TreeMap<>(brokers);
         liveBrokers.values().removeIf(broker -> {
@@ -77,6 +91,7 @@ final class DeadProcesses {
                     && death.incarnation >= broker.incarnation()
                     && death.witnesses.size() >= WITNESSES_MIN;
         });
+        liveBrokers.values().removeIf(broker -> isSuspected(new Replica(broker.broker(), broker.incarnation())));
         return liveBrokers;
     }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <li>Without an electable replica the partition stays offline until a member returns or the logs are compared; see
  * {@link LogComparison}.
  * <li>A leader that is still registered, but is confirmed dead or is shutting down, is replaced only by an ISR member
- * that never stopped.
+ * that never stopped. One that is isolated and below min ISR commits nothing, so any electable replica may replace it.
  * </ol>
  *
  * <p>A parameter named {@code brokers} holds all registered brokers; {@code liveBrokers} omits those confirmed dead. An
@@ -50,10 +50,10 @@ public final class LeaderSelector {
         return leader == null ? Optional.empty() : Optional.of(withNewLeader(state, leader, brokers));
     }
 
-    /** Replaces a leader that is confirmed dead but still registered. */
+    /** Replaces a leader that is confirmed dead or suspected, but still registered. */
     static Optional<PartitionState> afterProcessDeath(
             PartitionState state, Map<Integer, BrokerRegistration> brokers, DeadProcesses dead) {
-        if (!dead.isProven(state)) {
+        if (!dead.isProven(state) && !dead.isSuspected(state.leader())) {
             return Optional.empty();
         }
         return withinIsr(state, dead.without(brokers));
@@ -66,6 +66,22 @@ public final class LeaderSelector {
         boolean isLeaving =
                 leader != null && leader.incarnation() == state.leader().incarnation() && !leader.isRunning();
         return isLeaving ? withinIsr(state, dead.without(brokers)) : Optional.empty();
+    }
+
+    /**
+     * Replaces a leader that a follower cannot reach, if the ISR is below its minimum and the follower can meet the
+     * minimum together with the replicas that it reaches.
+     *
+     * @param reached the brokers to which the follower can connect, without itself and the leader
+     */
+    public static Optional<PartitionState> afterIsolation(
+            PartitionState state, int follower, Map<Integer, BrokerRegistration> reached) {
+        if (state.hasMinIsr()
+                || state.isrIncarnation(follower) >= 0
+                || running(state, reached).size() + 1 < state.effectiveMinIsr()) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(elect(state, reached)).map(leader -> withNewLeader(state, leader, reached));
     }
 
     /** Elects the first running ISR member that never stopped. */

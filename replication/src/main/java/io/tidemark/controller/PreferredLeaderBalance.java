@@ -29,6 +29,7 @@ final class PreferredLeaderBalance {
 
     private final ControllerSettings settings;
     private final Set<Replica> seen = new HashSet<>();
+    private final Set<Replica> unresponsive = new HashSet<>();
     private boolean hasChecked;
     private long nextCheckNs;
 
@@ -44,6 +45,14 @@ final class PreferredLeaderBalance {
         hasChecked = true;
         nextCheckNs = nowNs + settings.balanceIntervalNs();
         return true;
+    }
+
+    /** Replaces the processes that do not reply. They must be seen at a check again before they get leaderships. */
+    void exclude(Set<Replica> suspected, Set<Replica> unreachable) {
+        unresponsive.clear();
+        unresponsive.addAll(suspected);
+        unresponsive.addAll(unreachable);
+        seen.removeAll(unresponsive);
     }
 
     /** Returns the states to write. Each is valid independently of the others. */
@@ -91,5 +100,6 @@ final class PreferredLeaderBalance {
                 seen.add(new Replica(registration.broker(), registration.incarnation()));
             }
         }
+        seen.removeAll(unresponsive);
     }
 }

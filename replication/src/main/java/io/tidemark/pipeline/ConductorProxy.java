@@ -2,6 +2,8 @@ package io.tidemark.pipeline;
 
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.Replica;
+import java.util.List;
 import java.util.Map;
 
 /** Sends commands to the conductor. Thread-safe and non-blocking; results arrive through {@link LaneProxy}. */
@@ -27,6 +29,11 @@ public interface ConductorProxy {
 
     /** Reports a lost fetch or controller connection, so that the conductor can probe the peer. */
     void connectionLost(int broker, long incarnation);
+
+    /** Returns the processes that do not reply to this broker's heartbeats. */
+    default List<Replica> unheard() {
+        return List.of();
+    }
 
     /** Reports that a local replica is offline until its log is recovered. */
     void partitionFailed(PartitionId id, Throwable cause);

@@ -33,7 +33,9 @@ import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
+import io.tidemark.wire.sbe.WitnessReplyEncoder;
 import io.tidemark.wire.sbe.WitnessRequestDecoder;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,14 +134,31 @@ final class RequestDispatcher {
                 }
                 forward(source, frame, template);
             }
-            case WitnessRequestDecoder.TEMPLATE_ID -> {
-                if (role != Role.PROBE) {
-                    throw new WireFormatException("only a probe may ask for a witness: role=" + role);
-                }
-                forward(source, frame, template);
-            }
+            case WitnessRequestDecoder.TEMPLATE_ID -> onWitness(source, frame);
             default -> onServiceRequest(source, frame, template);
         }
+    }
+
+    /** A request about this broker itself is a heartbeat. The lane replies, because the conductor may be busy. */
+    private void onWitness(InboundConnection source, Frame frame) {
+        if (source.role() != Role.PROBE) {
+            throw new WireFormatException("only a probe may ask for a witness: role=" + source.role());
+        }
+        WitnessRequestDecoder request =
+                reader.witnessRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        if (request.brokerId() != context.config().brokerId()) {
+            forward(source, frame, WitnessRequestDecoder.TEMPLATE_ID);
+            return;
+        }
+        List<Replica> unheard = context.conductor().unheard();
+        WitnessReplyEncoder.UnheardEncoder group = writer.witnessReply()
+                .correlationId(request.correlationId())
+                .brokerId(request.brokerId())
+                .incarnation(self == null ? -1 : self.incarnation())
+                .isDead((short) 0)
+                .unheardCount(unheard.size());
+        unheard.forEach(process -> group.next().brokerId(process.broker()).incarnation(process.incarnation()));
+        source.send(writer.buffer(), 0, writer.length());
     }
 
     private void onHello(InboundConnection source, Frame frame, ReplicationEvent event) {

@@ -76,7 +76,7 @@ public final class Schema {
         message(0, shape("DescribeBrokerRequest", 8));
         message(0, shape("DescribeBrokerReply", 22).group(shape("counters", 8).data("name")));
         message(0, shape("WitnessRequest", 20));
-        message(0, shape("WitnessReply", 21));
+        message(0, shape("WitnessReply", 21).since(2).group(shape("unheard", 12)));
         addMessagesOfVersion1();
     }
 

@@ -14,6 +14,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,18 @@ class PreferredLeaderBalanceTest {
             assertEquals(AWAY.leaderEpoch() + 1, next.leaderEpoch());
             assertEquals(List.of(A, B, C), next.isr());
         }
+    }
+
+    @Test
+    void shouldWaitAWholeIntervalAfterABrokerWasUnresponsive() {
+        Map<PartitionId, PartitionState> states = led(2, 10, AWAY);
+        balance.plan(states, ALL);
+        balance.exclude(Set.of(), Set.of(A));
+        assertEquals(Map.of(), secondLook(states, ALL));
+
+        balance.exclude(Set.of(), Set.of());
+
+        assertEquals(2, secondLook(states, ALL).size());
     }
 
     @Test

@@ -171,6 +171,9 @@ public final class BrokerAgents {
                 store.life().identity().directoryId().toString(),
                 config.dataDirectory(),
                 config.sessionTtl(),
+                config.brokerSilenceMax().equals(LogConfig.FOREVER)
+                        ? 0
+                        : config.brokerSilenceMax().toNanos(),
                 // The other half is reserved for closing the session.
                 config.closeTimeout().dividedBy(2),
                 topicDefaults(config),

@@ -6,6 +6,7 @@ import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.Replica;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * This broker's cache of registrations, topics and partition states. Watches, the controller and local writes update it
  * in any order; an older state never replaces a newer one.
  *
- * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #image}.
+ * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #image} and {@link #unheard()}.
  */
 public final class ClusterView {
     private final Map<Integer, PeerAddress> lastAddresses = new HashMap<>();
@@ -37,6 +38,9 @@ public final class ClusterView {
     private boolean isDirty;
     private int controllerBroker = ClusterImage.NO_CONTROLLER;
     private long controllerEpoch;
+    private Set<Replica> suspected = Set.of();
+    private Set<Replica> unreachable = Set.of();
+    private volatile List<Replica> unheard = List.of();
     private volatile ClusterImage image = ClusterImage.empty("");
 
     /** Returns the last published snapshot. */
@@ -87,6 +91,33 @@ public final class ClusterView {
     @Nullable
     public PeerAddress lastAddress(int broker) {
         return lastAddresses.get(broker);
+    }
+
+    /** Returns the registered processes that do not reply to this broker's heartbeats. */
+    public List<Replica> unheard() {
+        return unheard;
+    }
+
+    public void unheard(List<Replica> processes) {
+        unheard = List.copyOf(processes);
+    }
+
+    /** Returns the registered processes that do not reply to the heartbeats of two brokers. */
+    public Set<Replica> suspected() {
+        return suspected;
+    }
+
+    public void suspected(Set<Replica> processes) {
+        suspected = Set.copyOf(processes);
+    }
+
+    /** Returns the registered processes to which this broker cannot connect. */
+    public Set<Replica> unreachable() {
+        return unreachable;
+    }
+
+    public void unreachable(Set<Replica> processes) {
+        unreachable = Set.copyOf(processes);
     }
 
     public void controller(int broker, long epoch) {

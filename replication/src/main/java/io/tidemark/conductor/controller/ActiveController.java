@@ -145,6 +145,7 @@ final class ActiveController
         }
         if (isStarted) {
             core.onBrokers(view.registrations());
+            core.onUnresponsive(view.suspected(), view.unreachable());
             requests.brokersChanged(view.registrations().keySet());
             publisher.onBrokers(view.registrations(), now);
             brokerWaits.brokersChanged();
@@ -258,6 +259,7 @@ final class ActiveController
         isStarted = true;
         view.topics().forEach(topic -> topics.put(topic.topicId(), topic));
         view.publish();
+        core.onUnresponsive(view.suspected(), view.unreachable());
         core.start(view.image());
         // Orphans of the previous controller are unreferenced, and it is fenced.
         storage.remove(entries.withoutTopic());

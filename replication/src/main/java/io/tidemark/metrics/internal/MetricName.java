@@ -29,6 +29,7 @@ public enum MetricName {
     ISR_GROWS(COUNTER, "ISR changes that added members"),
     LEADER_EPOCHS(COUNTER, "Epochs started as a partition leader"),
     CONTROLLER_TERMS(COUNTER, "Times that this broker became the controller"),
+    BROKER_SUSPICIONS(COUNTER, "Times that this broker began to suspect a silent broker"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
     LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
     COORDINATION_CONNECTED(GAUGE, "1 while the broker has a connected coordination session"),

@@ -327,7 +327,8 @@ class FailureDetectorTest implements FailureDetector.Events {
                 .correlationId(0)
                 .brokerId(broker)
                 .incarnation(incarnation)
-                .isDead((short) (isDead ? 1 : 0));
+                .isDead((short) (isDead ? 1 : 0))
+                .unheardCount(0);
         return writer.copy();
     }
 
