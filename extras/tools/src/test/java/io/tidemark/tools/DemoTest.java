@@ -35,8 +35,9 @@ class DemoTest {
     // Also checks that Kafka's classes read the resulting directories and count the same records.
     // EmbeddedDemoTest and ReadmeIT kill a leader on ZooKeeper.
     @ParameterizedTest
-    @CsvSource({"leader, etcd", "follower, zk", "controller, zk", "all, zk"})
-    void shouldAccountForEveryRecordWhateverIsKilled(String kill, String coordination) throws IOException {
+    @CsvSource({"leader, etcd, true", "follower, zk, false", "controller, zk, false", "all, zk, false"})
+    void shouldAccountForEveryRecordWhateverIsKilled(String kill, String coordination, boolean swap)
+            throws IOException {
         Path json = root.resolve("result.json");
         Path keep = root.resolve("keep");
 
@@ -48,6 +49,7 @@ class DemoTest {
                 kill,
                 "--coordination",
                 coordination,
+                "--swap=" + swap,
                 "--json",
                 json.toString(),
                 "--keep",
@@ -66,8 +68,19 @@ class DemoTest {
                 "\"replicasEqual\" : true")) {
             assertTrue(result.contains(field), field + " in " + result + run.describe());
         }
+        assertEquals(swap, result.contains("\"longestGapDuringMoveMs\" : "), result);
+        assertFalse(result.contains("\"ackedDuringMove\" : 0"), result);
         assertTrue(run.out().endsWith("result: OK" + System.lineSeparator()), run.describe());
         checkDirectories(keep);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"local", "zk://127.0.0.1:1/unused"})
+    void shouldSwapOnlyItsOwnServices(String coordination) {
+        CommandRun run = CommandRun.of("demo", "--swap", "--coordination", coordination);
+
+        assertEquals(2, run.exitCode(), run.describe());
+        assertTrue(run.err().contains("--swap starts its own ZooKeeper and etcd"), run.describe());
     }
 
     @Test

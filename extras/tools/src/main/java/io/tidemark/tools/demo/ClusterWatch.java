@@ -10,6 +10,7 @@ import io.tidemark.coordination.WatchListener;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreMarker;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.tools.system.Machine;
@@ -83,7 +84,9 @@ final class ClusterWatch implements WatchListener, AutoCloseable {
             if (key.equals(MetadataKeys.CONTROLLER)) {
                 controller = MetadataJson.decodeController(key.path(), value).broker();
             } else if (key.equals(MetadataKeys.CONTROLLER_EPOCH)) {
-                controllerEpoch = MetadataJson.decodeNumber(key.path(), value);
+                // A live move fences the epoch.
+                StoreMarker.epochOf(entry)
+                        .ifPresent(epoch -> controllerEpoch = MetadataJson.decodeNumber(key.path(), epoch));
             }
         } catch (MetadataFormatException e) {
             // Reported by the first wait that fails.

@@ -9,6 +9,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
@@ -22,6 +23,8 @@ final class Demo {
     private final ProgressPrinter printer;
     private final RandomGenerator random;
     private final String runId;
+    private final SendLedger sent;
+    private final Optional<StoreSwap> swap;
 
     Demo(DemoOptions options, Terminal terminal, RandomGenerator random, Class<?> mainClass) {
         this.mainClass = mainClass;
@@ -30,6 +33,10 @@ final class Demo {
         this.printer = new ProgressPrinter(terminal);
         this.random = random;
         this.runId = String.format("%08x", random.nextInt());
+        this.sent = new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
+        this.swap = options.swap()
+                ? Optional.of(new StoreSwap(options.coordination().equals("etcd"), sent, printer))
+                : Optional.empty();
     }
 
     /** Returns true if all checks pass. */
@@ -62,14 +69,12 @@ final class Demo {
         return new ProcessCluster(
                 Launcher.of(directory, mainClass),
                 Ports.forBrokers(options.brokers(), random),
-                service,
+                swap.isPresent() ? swap.get() : service,
                 printer,
                 subcommand);
     }
 
     private DemoResult run(Cluster cluster, DemoInput input, RunDirectory directory) {
-        SendLedger sent =
-                new SendLedger(options.records(), DemoRun.PARTITIONS, options.embedded() ? options.brokers() : 1);
         Workload workload = options.embedded()
                 ? new EmbeddedWorkload(directory.path(), cluster, input, sent, printer)
                 : new RemoteWorkload(input, sent, printer);
@@ -86,6 +91,7 @@ final class Demo {
                     security == null ? Client.connect(cluster.addresses()) : security.connect(cluster.addresses())) {
                 run.createTopics(client);
                 rejections = security == null ? Map.of() : security.checkRejections(cluster.addresses());
+                swap.ifPresent(stores -> run.swap(stores, workload, client));
                 run.sendAll(workload, client);
                 run.readBack(client);
                 run.measureLatency(workload, client);

@@ -5,6 +5,7 @@ import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Programs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Option;
             "  tidemark demo",
             "  tidemark demo --embedded --input access.log",
             "  tidemark demo --secure",
+            "  tidemark demo --swap",
             "  tidemark demo --kill all --keep /tmp/demo --json result.json",
             "  tidemark demo --coordination etcd",
             "  tidemark demo --coordination zk://localhost:2181/test --record-size 100"
@@ -68,6 +70,12 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
             description = "Use generated certificates, mutual TLS and access rules, and check that anonymous and"
                     + " unauthorized clients are rejected.")
     private boolean secure;
+
+    @Option(
+            names = "--swap",
+            description = "Before the kill, move the running cluster from ZooKeeper to etcd and back under load."
+                    + " With --coordination etcd, start and end on etcd. Requires etcd to be installed.")
+    private boolean swap;
 
     @Mixin
     private SecurityOptions security = new SecurityOptions();
@@ -122,12 +130,17 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
                 Optional.ofNullable(keep),
                 Optional.ofNullable(json),
                 embedded,
-                secure);
+                secure,
+                swap);
         List<String> problems = options.problems();
         if (!problems.isEmpty()) {
             throw usageError(String.join("; ", problems));
         }
         requireWritable(options);
+        if (swap && Programs.find("etcd").isEmpty()) {
+            throw new CommandFailure("--swap needs the program etcd, which is not on the PATH; install it (Debian:"
+                    + " apt-get install etcd-server)");
+        }
         long seed = Machine.nanoTime();
         boolean isGood = new Demo(
                         options,

@@ -26,7 +26,8 @@ record DemoOptions(
         Optional<Path> keep,
         Optional<Path> json,
         boolean embedded,
-        boolean secure) {
+        boolean secure,
+        boolean swap) {
     /** Records that must be in flight at the kill. */
     static final int IN_FLIGHT_MIN = 1_000;
 
@@ -52,7 +53,7 @@ record DemoOptions(
         }
         // Each host has to send to every partition, or possibly no record takes the local path.
         int recordsMinWithoutKill = embedded ? brokers * DemoRun.PARTITIONS : 1;
-        int recordsMin = kill == KillMode.NONE ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
+        int recordsMin = kill == KillMode.NONE && !swap ? recordsMinWithoutKill : RECORDS_MIN_WITH_KILL;
         if (records < recordsMin || records > RECORDS_MAX) {
             problems.add("--records must be between " + recordsMin + " and " + RECORDS_MAX + ": records=" + records);
         }
@@ -63,6 +64,9 @@ record DemoOptions(
         if (embedded && (coordination.equals("local") || coordination.startsWith("local:"))) {
             problems.add("--embedded runs separate processes, which cannot share a local store: coordination="
                     + coordination + "; use zk, etcd or the URI of a server");
+        }
+        if (swap && !coordination.equals("zk") && !coordination.equals("etcd")) {
+            problems.add("--swap starts its own ZooKeeper and etcd: use --coordination zk or etcd to choose the first");
         }
         if (!OWN.contains(coordination)) {
             checkUri(problems);

@@ -39,6 +39,12 @@ final class DemoReport {
                 (result.replicas().difference().isEmpty() ? "yes" : "NO") + ", "
                         + number(result.replicas().batches()) + " batches");
         rows.put("longest gap in acks", millis(result.send().maxGapMillis()) + ", by partition " + gaps(result));
+        result.moves().ifPresent(moves -> {
+            rows.put(
+                    "during the moves",
+                    number(moves.acknowledged()) + " acknowledged, " + moves.leaderChanges() + " leader changes");
+            rows.put("longest gap in a move", millis(moves.longestGapMillis()));
+        });
         result.recovery().ifPresent(outage -> {
             rows.put("in flight at the kill", number(outage.inFlightAtKill()));
             rows.put(
@@ -168,6 +174,11 @@ final class DemoReport {
             fields.put("localRecords", hosts.localRecords());
             fields.put("ackedToKilledHosts", hosts.acknowledgedToKilled());
             fields.put("inDoubt", hosts.inDoubt());
+        });
+        result.moves().ifPresent(moves -> {
+            fields.put("longestGapDuringMoveMs", moves.longestGapMillis());
+            fields.put("ackedDuringMove", moves.acknowledged());
+            fields.put("leaderChangesDuringMove", moves.leaderChanges());
         });
         if (!result.rejections().isEmpty()) {
             fields.put("rejectedClients", List.copyOf(result.rejections().keySet()));

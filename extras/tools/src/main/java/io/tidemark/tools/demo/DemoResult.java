@@ -10,6 +10,7 @@ import java.util.Optional;
  *
  * @param recovery empty if no broker was killed
  * @param embedded empty without {@code --embedded}
+ * @param moves empty without {@code --swap}
  */
 record DemoResult(
         KillMode kill,
@@ -20,7 +21,8 @@ record DemoResult(
         Replicas replicas,
         CommitLatency latency,
         Optional<Embedded> embedded,
-        Map<String, String> rejections) {
+        Map<String, String> rejections,
+        Optional<StoreSwap.Result> moves) {
     /**
      * The additional figures of a run with host processes.
      *
@@ -83,6 +85,8 @@ record DemoResult(
             problems.add("the number of stored records differs from the number read: stored=" + replicas.records()
                     + ", read=" + reading.read());
         }
+        moves.filter(swap -> swap.leaderChanges() > 0)
+                .ifPresent(swap -> problems.add("leaders changed during the moves: count=" + swap.leaderChanges()));
         recovery.ifPresent(outage -> checkOutage(outage, problems));
         return problems;
     }

@@ -42,8 +42,10 @@ final class DemoRun {
     private Optional<Outage.Recovery> recovery = Optional.empty();
     private Optional<CommitLatency> latency = Optional.empty();
     private Optional<DemoResult.Embedded> embedded = Optional.empty();
+    private Optional<StoreSwap.Result> moves = Optional.empty();
     private long[] endOffsets = new long[0];
     private long sendBeganNs;
+    private int acknowledgedAtBegin;
     private int acknowledgedAtKill;
     private int leaderEpochBefore;
     private long truncations;
@@ -90,10 +92,16 @@ final class DemoRun {
                 options.minIsr());
     }
 
-    /** Sends all records, with the kill half-way, and waits for their outcomes and for the recovery. */
+    /** Moves the metadata to the other service and back, under load. */
+    void swap(StoreSwap stores, Workload workload, Client client) {
+        moves = Optional.of(stores.run(limit -> workload.sendUpTo(client, limit), watch, this::diagnostics));
+    }
+
+    /** Sends the remaining records, with the kill half-way, and waits for their outcomes and for the recovery. */
     void sendAll(Workload workload, Client client) {
         try (Worker worker = Worker.named("demo-recovery")) {
             sendBeganNs = Machine.nanoTime();
+            acknowledgedAtBegin = sent.acknowledged();
             workload.sendAll(client, () -> planKill(worker), this::diagnostics);
             if (outage != null && !outage.hasBegun()) {
                 throw new CommandFailure("there were never " + DemoOptions.IN_FLIGHT_MIN
@@ -157,7 +165,8 @@ final class DemoRun {
                 replicas,
                 latency.orElseThrow(),
                 embedded,
-                rejections);
+                rejections,
+                moves);
     }
 
     private DemoResult.Sends sends() {
@@ -170,7 +179,7 @@ final class DemoRun {
             boolean counts = options.kill() != KillMode.FOLLOWER || outage == null || !outage.hasLostLeader(partition);
             maxGapMillis = counts ? Math.max(maxGapMillis, millis) : maxGapMillis;
         }
-        long perSecond = rate(sent.acknowledged(), endNs - sendBeganNs);
+        long perSecond = rate(sent.acknowledged(), endNs);
         return new DemoResult.Sends(
                 sent.sent(),
                 sent.acknowledged(),
@@ -178,11 +187,12 @@ final class DemoRun {
                 maxGapMillis,
                 List.copyOf(gaps),
                 perSecond,
-                outage == null ? perSecond : rate(acknowledgedAtKill, outage.killedAtNs() - sendBeganNs));
+                outage == null ? perSecond : rate(acknowledgedAtKill, outage.killedAtNs()));
     }
 
-    private static long rate(long count, long durationNs) {
-        return Math.round(count * 1e9 / Math.max(1, durationNs));
+    /** Leaves out the moves, whose load is paced. */
+    private long rate(long acknowledged, long untilNs) {
+        return Math.round((acknowledged - acknowledgedAtBegin) * 1e9 / Math.max(1, untilNs - sendBeganNs));
     }
 
     private int leaderEpoch() {

@@ -23,6 +23,7 @@ final class EmbeddedWorkload implements Workload {
     private final List<HostTracker> hosts = new ArrayList<>();
     private final List<DemoResult.Embedded> killedResults = new ArrayList<>();
     private Optional<Kill> executedKill = Optional.empty();
+    private int allowed;
 
     /** Creates the hosts' files; the cluster must be started afterwards. */
     EmbeddedWorkload(Path runDirectory, Cluster cluster, DemoInput input, SendLedger ledger, ProgressPrinter printer) {
@@ -51,6 +52,12 @@ final class EmbeddedWorkload implements Workload {
     }
 
     @Override
+    public void sendUpTo(Client client, int limit) {
+        allow(limit);
+        pollUntil(() -> true, cluster::diagnostics);
+    }
+
+    @Override
     public void sendAll(Client client, Supplier<Optional<Kill>> planKill, Supplier<String> diagnostics) {
         planKill.get().ifPresent(planned -> sendUntilKilled(planned, diagnostics));
         allow(ledger.total());
@@ -62,7 +69,7 @@ final class EmbeddedWorkload implements Workload {
      * left to send after it.
      */
     private void sendUntilKilled(Kill kill, Supplier<String> diagnostics) {
-        int warmUp = ledger.total() / 16;
+        int warmUp = Math.max(allowed, ledger.total() / 16);
         int limit = ledger.total() - ledger.total() / 8;
         allow(warmUp);
         pollUntil(() -> isComplete(warmUp), diagnostics);
@@ -85,7 +92,8 @@ final class EmbeddedWorkload implements Workload {
     }
 
     private void allow(int limit) {
-        hosts.forEach(host -> host.channel().allow(limit));
+        allowed = Math.max(allowed, limit);
+        hosts.forEach(host -> host.channel().allow(allowed));
     }
 
     private boolean isComplete(int records) {

@@ -34,6 +34,7 @@ final class SendLedger {
         private long sinceNs;
         private long lastNs;
         private long longestNs;
+        private long recentNs;
         private boolean isAbandoned;
 
         synchronized void onSend(long nowNs) {
@@ -52,8 +53,15 @@ final class SendLedger {
             isAbandoned = false;
             awaited--;
             longestNs = Math.max(longestNs, nowNs - sinceNs);
+            recentNs = Math.max(recentNs, nowNs - sinceNs);
             sinceNs = nowNs;
             lastNs = nowNs;
+        }
+
+        synchronized long takeRecentNs(long nowNs) {
+            long taken = awaited > 0 ? Math.max(recentNs, nowNs - sinceNs) : recentNs;
+            recentNs = 0;
+            return taken;
         }
 
         synchronized long longestNs() {
@@ -154,6 +162,15 @@ final class SendLedger {
     /** Returns the longest time without an acknowledgement while records were in flight. */
     long longestGapNs(int partition) {
         return gaps[partition].longestNs();
+    }
+
+    /** Returns the longest gap in any partition since the previous call, including gaps that have not ended. */
+    long takeRecentGapNs(long nowNs) {
+        long longest = 0;
+        for (Gap gap : gaps) {
+            longest = Math.max(longest, gap.takeRecentNs(nowNs));
+        }
+        return longest;
     }
 
     /** Returns the time of the last acknowledgement, or 0 if there was none. */

@@ -23,7 +23,13 @@ interface Workload {
     record Kill(List<Integer> victims, BooleanSupplier attempt, Worker.Task<?> recovery) {}
 
     /**
-     * Sends all records and returns when none is in flight.
+     * Continues with the records below {@code limit}, without waiting for their outcomes. Call it repeatedly, before
+     * {@link #sendAll} and with at most half of the records.
+     */
+    void sendUpTo(Client client, int limit);
+
+    /**
+     * Sends the remaining records and returns when none is in flight.
      *
      * @param client the demo's own TCP client
      * @param planKill called once, to choose victims from the current leaders; returns empty for a run without a kill

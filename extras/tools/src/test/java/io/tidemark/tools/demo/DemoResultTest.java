@@ -116,7 +116,8 @@ class DemoResultTest {
                 EQUAL,
                 new CommitLatency(1, 2),
                 Optional.empty(),
-                Map.of()));
+                Map.of(),
+                Optional.empty()));
         assertTrue(none.contains("\"newLeaderMillis\" : null"), none);
     }
 
@@ -145,6 +146,27 @@ class DemoResultTest {
         assertProblem(embedded(90, new DemoResult.Embedded(0, 20, 10)), "no record took the local path");
     }
 
+    @Test
+    void shouldReportTheMovesAndFailIfALeaderChangedDuringThem() {
+        assertEquals(List.of(), swapped(0).problems());
+        assertTrue(DemoReport.toJson(swapped(0)).contains("\"longestGapDuringMoveMs\" : 81"));
+        assertProblem(swapped(1), "leaders changed during the moves");
+    }
+
+    private static DemoResult swapped(int leaderChanges) {
+        return new DemoResult(
+                KillMode.LEADER,
+                sends(100),
+                CLEAN,
+                Optional.of(RECOVERED),
+                CHANGED,
+                EQUAL,
+                new CommitLatency(1, 2),
+                Optional.empty(),
+                Map.of(),
+                Optional.of(new StoreSwap.Result(40, 81, leaderChanges)));
+    }
+
     private static DemoResult embedded(int acknowledged, DemoResult.Embedded hosts) {
         return new DemoResult(
                 KillMode.LEADER,
@@ -155,7 +177,8 @@ class DemoResultTest {
                 EQUAL,
                 new CommitLatency(1, 2),
                 Optional.of(hosts),
-                Map.of());
+                Map.of(),
+                Optional.empty());
     }
 
     private static void assertProblem(DemoResult result, String prefix) {
@@ -178,7 +201,8 @@ class DemoResultTest {
                 EQUAL,
                 new CommitLatency(150, 290),
                 Optional.empty(),
-                Map.of());
+                Map.of(),
+                Optional.empty());
     }
 
     private static DemoResult result(
@@ -196,6 +220,7 @@ class DemoResultTest {
                 replicas,
                 new CommitLatency(150, 290),
                 Optional.empty(),
-                Map.of());
+                Map.of(),
+                Optional.empty());
     }
 }

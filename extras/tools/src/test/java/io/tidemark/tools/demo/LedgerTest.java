@@ -31,6 +31,21 @@ class LedgerTest {
     }
 
     @Test
+    void shouldMeasureTheGapsOfAPeriodIncludingAnUnfinishedOne() {
+        SendLedger ledger = new SendLedger(3, 2, 1);
+        ledger.onSend(0, 0, 0);
+        ledger.onAcknowledged(0, 0, 900);
+        assertEquals(900, ledger.takeRecentGapNs(1_000));
+
+        ledger.onSend(1, 0, 1_000);
+        ledger.onAcknowledged(1, 1, 1_020);
+        assertEquals(20, ledger.takeRecentGapNs(2_000));
+
+        ledger.onSend(2, 1, 2_000);
+        assertEquals(300, ledger.takeRecentGapNs(2_300));
+    }
+
+    @Test
     void shouldPassACorrectRun() {
         readAllBut(-1);
 
