@@ -60,6 +60,10 @@ public record StoreMarker(Kind kind, String clusterId, String operation, String 
         return (EPOCH_PREFIX + stored.map(Entry::valueText).orElse("").replace(EPOCH_PREFIX, "")).getBytes(UTF_8);
     }
 
+    public static boolean isFenced(Entry epoch) {
+        return epoch.valueText().startsWith(EPOCH_PREFIX);
+    }
+
     /** Returns the stored controller epoch without the prefix; empty if the cluster never had a controller. */
     public static Optional<byte[]> epochOf(Entry stored) {
         String text = stored.valueText();

@@ -359,6 +359,11 @@ public final class BrokerSession {
             reject(marker.get().problem());
             return;
         }
+        if (found.controllerEpoch().filter(StoreMarker::isFenced).isPresent()) {
+            // The keys are read separately, so a freeze can begin or end between two reads.
+            failed(current, new ConnectionLostException("a move has fenced key=" + MetadataKeys.CONTROLLER_EPOCH));
+            return;
+        }
         try {
             String problem = storeProblem(clusterId, found);
             if (problem != null) {

@@ -287,6 +287,19 @@ class BrokerSessionTest {
     }
 
     @Test
+    void shouldTryAgainWhenAFreezeBeginsBetweenTheReadsOfTheClusterIdAndTheEpoch() {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "fenced by 'tidemark metadata' (see /cluster/id):4");
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("a failed attempt", () -> !subject.failures.isEmpty());
+
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
+
+        cluster.await("registered", () -> !subject.registered.isEmpty());
+        assertEquals(null, subject.rejected);
+    }
+
+    @Test
     void shouldFailToStartWhenTheDirectoryCannotPersistTheNewIncarnation() {
         Subject subject = new Subject(1, "storage-1");
         subject.directory.failure = new StorageException("disk is full: file=x");
