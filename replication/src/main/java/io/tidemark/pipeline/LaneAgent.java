@@ -109,6 +109,10 @@ public final class LaneAgent implements Agent {
         return lane;
     }
 
+    LeaseRule lease() {
+        return context.lease();
+    }
+
     void park() {
         Lane current = lane;
         if (current != null) {

@@ -69,6 +69,11 @@ public final class LaneView {
         return lane == null ? null : lane.fenceCause();
     }
 
+    /** Returns whether the lease allows the roles of an incarnation to acknowledge writes. */
+    public static boolean hasLease(LaneAgent agent, long incarnation) {
+        return agent.lease().isValid().test(incarnation);
+    }
+
     public static void forEachFailed(LaneAgent agent, BiConsumer<PartitionId, Log> action) {
         Lane lane = agent.lane();
         if (lane != null) {

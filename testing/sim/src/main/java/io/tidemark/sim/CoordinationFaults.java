@@ -1,9 +1,8 @@
 package io.tidemark.sim;
 
-import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.local.LocalFaults;
+import java.util.List;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
 /** Coordination faults: outages, expired sessions, and lost or delayed requests, replies and watch events. */
 final class CoordinationFaults implements FaultFamily {
@@ -17,95 +16,119 @@ final class CoordinationFaults implements FaultFamily {
         this.random = new SplittableRandom(nemesis.seed() ^ 0x5eed0005L);
     }
 
-    private LocalFaults faults() {
-        return cluster.store().faults();
-    }
-
-    private static @Nullable Coordination clientOf(SimBroker broker) {
-        SimBroker.BrokerProcess process = broker.process();
-        return process == null || process.isPaused() ? null : process.coordination.inner();
+    /** Once a live move has started, a fault affects either store or both. */
+    private List<SimStore> storesOf(Fault fault) {
+        SimStore usable = cluster.store();
+        int choice = cluster.commands().isEmpty() ? 0 : fault.number() / 3 % 3;
+        return choice == 2 ? cluster.stores() : List.of(choice == 0 ? usable : cluster.otherThan(usable));
     }
 
     @Override
     public boolean inject(Fault fault, SimBroker broker) {
-        Coordination client = clientOf(broker);
-        if (client == null) {
+        SimBroker.BrokerProcess process = broker.process();
+        if (process == null || process.isPaused()) {
             return false;
         }
-        int nth = 1 + fault.number() % 3;
+        List<SimStore> stores = storesOf(fault);
         switch (fault.kind()) {
             case COORDINATION_DOWN, COORDINATION_SILENT -> {
-                lose(broker, fault.durationNs(), fault.kind() == Fault.Kind.COORDINATION_DOWN);
+                count(MoveRules.OUTAGE, stores);
+                lose(process, process.links, fault, fault.kind() == Fault.Kind.COORDINATION_DOWN);
                 nemesis.reached("coordination lost by one");
             }
             case COORDINATION_ALL_DOWN -> {
-                cluster.brokers().forEach(each -> lose(each, fault.durationNs(), random.nextBoolean()));
+                count(MoveRules.OUTAGE, stores);
+                loseEverywhere(fault);
                 nemesis.reached("coordination lost by all");
             }
             case EXPIRE -> {
+                count(MoveRules.EXPIRY, stores);
                 cluster.oracle().logs().onSessionsEnded();
-                // Session ids are sequential.
-                for (long session = 1; session < 200; session++) {
-                    if (random.nextInt(3) == 0) {
-                        faults().expireSession(session);
-                    }
-                }
+                stores.forEach(this::expireSome);
                 nemesis.reached("session expired by the service");
-            }
-            case LOSE_REQUEST -> {
-                faults().dropRequest(client, nth);
-                nemesis.reached("coordination request lost");
-            }
-            case LOSE_WRITE_REPLY -> {
-                SimBroker.BrokerProcess process = broker.process();
-                if (process == null) {
-                    return false;
-                }
-                process.coordination.loseReplies(nth);
-                nemesis.reached("reply to a write lost");
-            }
-            case LOSE_REPLY -> {
-                faults().dropReply(client, nth);
-                nemesis.reached("coordination reply lost");
-            }
-            case DELAY_REQUEST -> {
-                faults().delayRequest(client, nth);
-                cluster.world().scheduler().after(fault.durationNs(), () -> faults().deliverDelayed(client));
-                nemesis.reached("coordination request applied late");
             }
             case KEEP_SESSIONS -> {
                 long halfNs = cluster.world().parameters().sessionTtlMs() * 500_000L;
                 for (long inNs = 0; inNs <= fault.durationNs(); inNs += halfNs) {
-                    nemesis.later(inNs, () -> faults().extendSessions());
+                    nemesis.later(
+                            inNs, () -> stores.forEach(store -> store.faults().extendSessions()));
                 }
                 nemesis.reached("sessions outlived their timeout");
             }
-            case HOLD_WATCHES -> {
-                faults().holdDeliveries(client);
-                cluster.world().scheduler().after(fault.durationNs(), () -> faults().releaseDeliveries(client));
-            }
             default -> {
-                faults().forceResync(client);
-                nemesis.reached("watch resynchronized");
+                List<SimCoordination> clients = process.links.to(stores);
+                clients.forEach(client -> disturb(fault, client));
+                return !clients.isEmpty();
             }
         }
         return true;
     }
 
-    private void lose(SimBroker broker, long forNs, boolean notices) {
-        SimBroker.BrokerProcess process = broker.process();
-        Coordination client = clientOf(broker);
-        if (process == null || client == null) {
-            return;
+    private void count(String fault, List<SimStore> stores) {
+        stores.forEach(store -> cluster.oracle().moves().onFault(fault, store));
+    }
+
+    private void expireSome(SimStore store) {
+        // Session ids are sequential.
+        for (long session = 1; session < 200; session++) {
+            if (random.nextInt(3) == 0) {
+                store.faults().expireSession(session);
+            }
         }
-        if (notices) {
-            faults().disconnect(client);
-        } else {
-            faults().partition(client);
+    }
+
+    private void disturb(Fault fault, SimCoordination client) {
+        int nth = 1 + fault.number() % 3;
+        SimScheduler scheduler = cluster.world().scheduler();
+        switch (fault.kind()) {
+            case LOSE_REQUEST -> {
+                client.inject((faults, inner) -> faults.dropRequest(inner, nth));
+                nemesis.reached("coordination request lost");
+            }
+            case LOSE_WRITE_REPLY -> {
+                client.loseReplies(nth);
+                nemesis.reached("reply to a write lost");
+            }
+            case LOSE_REPLY -> {
+                client.inject((faults, inner) -> faults.dropReply(inner, nth));
+                nemesis.reached("coordination reply lost");
+            }
+            case DELAY_REQUEST -> {
+                client.inject((faults, inner) -> faults.delayRequest(inner, nth));
+                scheduler.after(fault.durationNs(), client::deliverDelayed);
+                nemesis.reached("coordination request applied late");
+            }
+            case HOLD_WATCHES -> {
+                client.inject(LocalFaults::holdDeliveries);
+                scheduler.after(fault.durationNs(), () -> client.inject(LocalFaults::releaseDeliveries));
+            }
+            default -> {
+                client.inject(LocalFaults::forceResync);
+                nemesis.reached("watch resynchronized");
+            }
         }
-        cluster.world().scheduler().after(forNs, () -> {
-            if (broker.process() == process && !process.isPaused()) {
-                faults().heal(client);
+    }
+
+    private void loseEverywhere(Fault fault) {
+        for (SimBroker broker : cluster.brokers()) {
+            boolean isNoticed = random.nextBoolean();
+            SimBroker.BrokerProcess process = broker.process();
+            if (process != null && !process.isPaused()) {
+                lose(process, process.links, fault, isNoticed);
+            }
+        }
+        cluster.commands().stream()
+                .filter(MoveCommand::isRunning)
+                .forEach(command -> lose(command, command.links, fault, random.nextBoolean()));
+    }
+
+    private void lose(SimProcess process, SimLinks links, Fault fault, boolean isNoticed) {
+        List<SimStore> stores = storesOf(fault);
+        links.cut(stores, isNoticed);
+        cluster.world().scheduler().after(fault.durationNs(), () -> {
+            // The end of a broker's pause ends its outages.
+            if (!process.isDead() && (!process.isPaused() || process instanceof MoveCommand)) {
+                links.heal(stores);
             }
         });
     }

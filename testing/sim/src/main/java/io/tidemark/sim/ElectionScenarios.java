@@ -174,12 +174,14 @@ final class ElectionScenarios {
         SimBroker b = scenario.replica(0, a);
         scenario.commit(5);
         scenario.runFor(SECOND_NS);
-        int epoch = scenario.record().leaderEpoch();
+        SeenRecord.Member before = scenario.record().leader();
         scenario.kill(b);
         scenario.powerOff(a);
         scenario.restart(a);
         scenario.runFor(10 * SECOND_NS);
-        assertEquals(epoch, scenario.record().leaderEpoch());
+        // B is elected in its absence if its session happens to outlast that of A.
+        SeenRecord.Member leader = scenario.record().leader();
+        assertTrue(leader.equals(before) || leader.broker() == b.id, leader.toString());
         scenario.start(b);
         scenario.awaitLeader(b);
         scenario.commit(1);

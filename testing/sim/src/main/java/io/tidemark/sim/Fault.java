@@ -152,7 +152,22 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         // Used in one run in ten.
 
         /** F05: the directory is replaced by a snapshot of the running broker, often while all others are down. */
-        OLD_SNAPSHOT(Family.DIRECTORY);
+        OLD_SNAPSHOT(Family.DIRECTORY),
+
+        // Used in one run in five.
+
+        /** F54: the metadata is moved to the other coordination store while the brokers run. */
+        LIVE_MOVE(Family.LIVE_MOVE),
+        /** F54: the command dies at some request. It is then repeated or aborted, or neither. */
+        LIVE_MOVE_KILLED(Family.LIVE_MOVE),
+        /** F54: a second command starts the same move. */
+        LIVE_MOVE_TWICE(Family.LIVE_MOVE),
+        /** F54: a second command aborts the move. */
+        LIVE_MOVE_ABORTED(Family.LIVE_MOVE),
+        /** F54: a second command makes a dry run. */
+        LIVE_MOVE_CHECKED(Family.LIVE_MOVE),
+        /** F41, F54: a write of the command is lost or applied late, or its reply is lost. */
+        LIVE_MOVE_DELAYED(Family.LIVE_MOVE);
 
         private final Family family;
 
@@ -195,7 +210,8 @@ record Fault(long atNs, Kind kind, int broker, int other, long durationNs, int n
         COORDINATION,
         CLIENT,
         STORE,
-        ADMIN
+        ADMIN,
+        LIVE_MOVE
     }
 
     @Override

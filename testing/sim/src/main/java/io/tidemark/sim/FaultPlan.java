@@ -12,14 +12,15 @@ final class FaultPlan {
     private static final long SECOND_NS = 1_000_000_000L;
     private static final int KINDS_MIN = 4;
 
-    /** The salts of the last three groups are chosen so that the regression seeds draw none of their faults. */
+    /** The salts of the last four groups are chosen so that the regression seeds draw none of their faults. */
     private static final List<Group> GROUPS = List.of(
             new Group(0x5eed0005L, oneIn(3), 4, 15, kind -> kind.family() == Fault.Family.ADMIN),
             new Group(0x5eed000dL, SplittableRandom::nextBoolean, 2, 6, Fault.Kind::isInSecondGroup),
             new Group(0x5eed000eL, oneIn(4), 1, 5, Fault.Kind::isStoreFault),
             new Group(0x5eed2d63L, oneIn(4), 1, 3, Fault.Kind::isInFourthGroup),
             new Group(0x5eed23fcL, oneIn(5), 1, 3, Fault.Kind::isInFifthGroup),
-            new Group(0x5eed363eL, oneIn(10), 1, 3, Fault.Kind.OLD_SNAPSHOT::equals));
+            new Group(0x5eed363eL, oneIn(10), 1, 3, Fault.Kind.OLD_SNAPSHOT::equals),
+            new Group(0x5f175571L, oneIn(5), 3, 8, kind -> kind.family() == Fault.Family.LIVE_MOVE));
 
     /** Kinds of which some seeds get {@code min} to {@code max} faults more, from a random stream of their own. */
     private record Group(
@@ -84,7 +85,7 @@ final class FaultPlan {
         return kinds;
     }
 
-    private static Fault draw(SplittableRandom random, Fault.Kind kind, Parameters parameters, long withinNs) {
+    static Fault draw(SplittableRandom random, Fault.Kind kind, Parameters parameters, long withinNs) {
         int broker = 1 + random.nextInt(parameters.brokers());
         int other = 1 + (broker + random.nextInt(parameters.brokers() - 1)) % parameters.brokers();
         long ttlNs = parameters.sessionTtlMs() * 1_000_000L;

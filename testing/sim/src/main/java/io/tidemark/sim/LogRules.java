@@ -22,6 +22,10 @@ final class LogRules {
         sessionsEndedEarly = true;
     }
 
+    boolean haveSessionsEndedEarly() {
+        return sessionsEndedEarly;
+    }
+
     /** Checks that no recovery point exceeds the flushed offset (D-07), because recovery trusts everything below it. */
     void checkRecoveryPoints(SimBroker broker) {
         Map<String, Long> points = broker.recoveryPoints();

@@ -1,7 +1,5 @@
 package io.tidemark.sim;
 
-import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.local.LocalFaults;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -29,6 +27,7 @@ final class Nemesis {
         families.put(Fault.Family.CLIENT, new ClientFaults(cluster, this));
         families.put(Fault.Family.STORE, new StoreFaults(cluster, this));
         families.put(Fault.Family.ADMIN, new AdminFaults(cluster));
+        families.put(Fault.Family.LIVE_MOVE, new LiveMoveFaults(cluster, this));
     }
 
     long seed() {
@@ -111,6 +110,12 @@ final class Nemesis {
         healed = true;
         cluster.world().trace().line("HEAL");
         cluster.network().healAll();
+        for (MoveCommand command : cluster.commands()) {
+            command.links.healAll();
+            if (!command.isDead()) {
+                command.resume();
+            }
+        }
         for (SimBroker broker : cluster.brokers()) {
             broker.machine.slowness = 1;
             broker.machine.rateClock(1, cluster.world().scheduler().nowNs());
@@ -127,12 +132,7 @@ final class Nemesis {
                 processes.startWhenFree(broker);
             } else {
                 process.resume();
-                Coordination client = process.coordination.inner();
-                LocalFaults faults = cluster.store().faults();
-                faults.clear(client);
-                faults.heal(client);
-                faults.releaseDeliveries(client);
-                faults.deliverDelayed(client);
+                process.links.healAll();
             }
         }
     }

@@ -2,7 +2,6 @@ package io.tidemark.sim;
 
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Listing;
@@ -22,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the invariants of docs/internals/invariants.md after every step, against an independent model. It parses
  * batches and metadata itself and does not rely on the classes under test. This class tracks the observed state and
- * checks the store; {@link LogRules}, {@link CommitRules}, {@link FailureRules} and {@link ClientRules} check the rest.
+ * checks the store; {@link LogRules}, {@link CommitRules}, {@link FailureRules}, {@link ClientRules} and {@link
+ * MoveRules} check the rest.
  */
 final class Oracle implements SimBroker.Listener {
     private final SimCluster cluster;
@@ -42,6 +42,8 @@ final class Oracle implements SimBroker.Listener {
     private final CommitRules commits;
     private final ClientRules clients;
     private final FailureRules failures;
+    private final MoveRules moves;
+    private boolean isEpochFenced;
     private long controllerEpoch;
     private int controller = -1;
     private int leaderChanges;
@@ -53,15 +55,14 @@ final class Oracle implements SimBroker.Listener {
         this.commits = new CommitRules(cluster, this, logs);
         this.clients = new ClientRules(this);
         this.failures = new FailureRules(cluster);
-        Coordination eyes = cluster.store()
-                .connect(CoordinationConfig.builder()
-                        .clientName("oracle")
-                        .callbackExecutor(Runnable::run)
-                        .callbackErrorHandler(this::failLater)
-                        .nanoClock(cluster.world().scheduler()::nowNs)
-                        .build());
-        for (String directory : List.of("/brokers", "/controller", "/controller_epoch")) {
-            var unused = eyes.watch(Key.of(directory), new StoreListener());
+        this.moves = new MoveRules(cluster, this);
+        for (SimStore store : cluster.stores()) {
+            Coordination eyes = store.connect("oracle", this::failLater);
+            for (String directory : List.of("/brokers", "/controller", "/controller_epoch")) {
+                var unused = eyes.watch(Key.of(directory), new StoreListener(store));
+            }
+            // Last, so that the listeners above skip the write that opens a store.
+            moves.watch(store);
         }
     }
 
@@ -82,6 +83,7 @@ final class Oracle implements SimBroker.Listener {
         if (found != null) {
             throw found;
         }
+        moves.checkLeases();
     }
 
     Sometimes sometimes() {
@@ -138,6 +140,10 @@ final class Oracle implements SimBroker.Listener {
         return logs;
     }
 
+    MoveRules moves() {
+        return moves;
+    }
+
     FailureRules failures() {
         return failures;
     }
@@ -174,16 +180,33 @@ final class Oracle implements SimBroker.Listener {
         cluster.world().trace().line(text);
     }
 
-    /** Observes every change to the store without delay. */
+    /** Called when a move opens its target, which has the same metadata and possibly other registrations. */
+    void onOpened(SimStore target) {
+        isEpochFenced = false;
+        registered.clear();
+        known.forEach((broker, last) -> {
+            if (target.entries().containsKey(SimStore.REGISTRATIONS + broker)) {
+                registered.put(broker, last);
+            }
+        });
+    }
+
+    /** Observes every change to the store in use without delay. Both stores are empty at the start. */
     private final class StoreListener implements WatchListener {
-        @Override
-        public void onSnapshot(Listing state) {
-            state.entries().forEach(Oracle.this::put);
-            admin.settle();
+        private final SimStore store;
+
+        private StoreListener(SimStore store) {
+            this.store = store;
         }
 
         @Override
+        public void onSnapshot(Listing state) {}
+
+        @Override
         public void onChanges(List<Change> changes, long revision) {
+            if (store != moves.usable()) {
+                return;
+            }
             for (Change change : changes) {
                 if (change instanceof Change.Put put) {
                     Oracle.this.put(put.entry());
@@ -222,16 +245,26 @@ final class Oracle implements SimBroker.Listener {
         } else if (path.equals("/controller")) {
             controller = (int) Json.number(Json.object(entry.valueText()), "broker");
         } else if (path.equals("/controller_epoch")) {
-            long epoch = Long.parseLong(entry.valueText().strip());
-            if (epoch <= controllerEpoch) {
-                throw new SimViolation("C-01", "the controller epoch went from " + controllerEpoch + " to " + epoch);
-            }
-            trace("controller epoch " + epoch);
-            if (controllerEpoch > 0) {
-                sometimes.reached("controller changed");
-            }
-            controllerEpoch = epoch;
+            onEpoch(entry.valueText().strip());
         }
+    }
+
+    /** A freeze replaces the epoch with a text, and an abort restores it. */
+    private void onEpoch(String text) {
+        boolean wasFenced = isEpochFenced;
+        isEpochFenced = text.startsWith("fenced");
+        if (isEpochFenced || (wasFenced && Long.parseLong(text) == controllerEpoch)) {
+            return;
+        }
+        long epoch = Long.parseLong(text);
+        if (epoch <= controllerEpoch) {
+            throw new SimViolation("C-01", "the controller epoch went from " + controllerEpoch + " to " + epoch);
+        }
+        trace("controller epoch " + epoch);
+        if (controllerEpoch > 0) {
+            sometimes.reached("controller changed");
+        }
+        controllerEpoch = epoch;
     }
 
     private void gone(String path) {
@@ -424,6 +457,7 @@ final class Oracle implements SimBroker.Listener {
             mirror.epoch = -1;
         });
         failures.onDied(broker);
+        moves.onCrash();
         struck.remove(broker.id);
     }
 

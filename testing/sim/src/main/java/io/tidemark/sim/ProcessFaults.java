@@ -1,6 +1,5 @@
 package io.tidemark.sim;
 
-import io.tidemark.coordination.Coordination;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -182,13 +181,12 @@ final class ProcessFaults implements FaultFamily {
             nemesis.reached("broker paused beyond its session");
         }
         process.pause(forNs);
-        Coordination client = process.coordination.inner();
         // A paused process does not renew its session.
-        cluster.store().faults().partition(client);
+        process.links.cut(cluster.stores(), false);
         cluster.world().scheduler().after(forNs, () -> {
             // An overlapping pause may last longer.
             if (broker.process() == process && !process.isPaused()) {
-                cluster.store().faults().heal(client);
+                process.links.heal(cluster.stores());
                 process.wakeAll();
             }
         });

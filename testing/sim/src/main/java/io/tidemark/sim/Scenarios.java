@@ -29,10 +29,12 @@ final class Scenarios {
             GroupScenarios.class,
             GrowthScenarios.class,
             IsrScenarios.class,
+            LiveMoveScenarios.class,
             MoveScenarios.class,
             OutageScenarios.class,
             PowerScenarios.class,
             RestoreScenarios.class,
+            SilenceScenarios.class,
             SnapshotScenarios.class,
             StallScenarios.class);
 

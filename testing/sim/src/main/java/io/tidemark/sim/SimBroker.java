@@ -4,7 +4,6 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.broker.OnCoordinationLoss;
 import io.tidemark.broker.internal.BrokerAgents;
-import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
@@ -31,7 +30,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +44,6 @@ final class SimBroker {
     private static final Duration SCRUB_INTERVAL = Duration.ofSeconds(10);
     private static final int PART_BYTES_MAX = 3000;
     private static final String OWNER = "partition.metadata";
-    /** Files that can be rebuilt from the logs. */
-    private static final Pattern DERIVED = Pattern.compile(
-            ".*\\.(index|timeindex|snapshot)|leader-epoch-checkpoint|re(plication|covery-point)-offset-checkpoint");
 
     /** Receives the broker's events. */
     interface Listener {
@@ -106,7 +101,10 @@ final class SimBroker {
 
     /** One run of the broker's process. */
     final class BrokerProcess extends SimProcess {
+        final SimLinks links = new SimLinks(this, cluster.stores());
+        /** The client of the configured store. */
         final SimCoordination coordination;
+
         final BrokerAgents broker;
         private final List<SimAgent> laneAgents = new ArrayList<>();
         private @Nullable SimAgent conductorAgent;
@@ -116,12 +114,12 @@ final class SimBroker {
         private int failuresSeen = failuresBefore;
         private boolean isClosing;
 
-        private BrokerProcess(BrokerConfig config, LocalStore store) {
+        private BrokerProcess(BrokerConfig config) {
             super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++starts);
             if (isOfLaterVersion) {
                 cluster.oracle().sometimes().reached("broker of a later version");
             }
-            coordination = new SimCoordination(this, store);
+            coordination = links.connect(cluster.stores().get(0));
             NanoClock nanoClock = world.nanoClock(machine);
             EpochClock epochClock = world.epochClock(machine);
             SplittableRandom random = new SplittableRandom(world.random().nextLong());
@@ -141,7 +139,7 @@ final class SimBroker {
                     world.parameters().sizes().limits(),
                     world.parameters().sizes().fetch(),
                     BrokerSecurity.none(),
-                    new OnlyStore());
+                    links);
             broker = new BrokerAgents(
                     config,
                     BrokerAgents.openStore(config, dependencies),
@@ -300,7 +298,7 @@ final class SimBroker {
     /** Starts another broker id on this disk, which must fail without changing anything (D-13). */
     void rejectAs(int otherId) {
         try {
-            new BrokerProcess(config(otherId), cluster.store());
+            new BrokerProcess(config(otherId));
         } catch (BrokerStartException rejected) {
             cluster.world().trace().line("broker " + otherId + " rejected: " + rejected.getMessage());
             return;
@@ -313,12 +311,13 @@ final class SimBroker {
         return BrokerConfig.builder()
                 .brokerId(brokerId)
                 .dataDirectory(directory)
-                .coordination("local:")
+                .coordination(cluster.stores().get(0).uri)
                 .host(machine.host)
                 .port(port)
                 .replicaLagMaxRecords(parameters.lagRecords() == 0 ? Long.MAX_VALUE : parameters.lagRecords())
                 .lanes(1 + (id + starts) % parameters.lanes())
                 .sessionTtl(parameters.sessionTtl())
+                .brokerSilenceMax(parameters.silenceMax(id))
                 .replicaLagMax(parameters.replicaLagMax())
                 .replicationThrottleBytes(parameters.throttleBytes())
                 .minIsr(parameters.minIsr())
@@ -338,7 +337,7 @@ final class SimBroker {
         machine.powered = true;
         isDirectoryNew = false;
         try {
-            BrokerProcess started = new BrokerProcess(config(id), cluster.store());
+            BrokerProcess started = new BrokerProcess(config(id));
             process = started;
             started.start();
             cluster.hosts().onStarted(this);
@@ -365,7 +364,7 @@ final class SimBroker {
         killed.die();
         cluster.hosts().onStopped(this);
         process = null;
-        cluster.store().faults().partition(killed.coordination.inner());
+        killed.links.cut(cluster.stores(), false);
         killed.broker.store().abandon();
     }
 
@@ -438,40 +437,8 @@ final class SimBroker {
     /** Deletes, empties or corrupts derived files, and returns their number. The process must be dead. */
     int corruptFiles(SplittableRandom random) {
         int[] count = new int[1];
-        disk.withoutFaults(() -> {
-            try {
-                for (Path entry : disk.list(directory)) {
-                    for (Path file : disk.isDirectory(entry) ? disk.list(entry) : List.of(entry)) {
-                        String name = String.valueOf(file.getFileName());
-                        if (DERIVED.matcher(name).matches() && random.nextInt(4) == 0) {
-                            corrupt(file, name.endsWith("offset-checkpoint") ? 0 : random.nextInt(3), random);
-                            count[0]++;
-                        }
-                    }
-                }
-            } catch (IOException failed) {
-                throw new IllegalStateException("files cannot be corrupted: directory=" + directory, failed);
-            }
-        });
+        disk.withoutFaults(() -> count[0] = DerivedFiles.corrupt(disk, directory, random));
         return count[0];
-    }
-
-    private void corrupt(Path path, int how, SplittableRandom random) throws IOException {
-        if (how == 0) {
-            disk.delete(path);
-            return;
-        }
-        try (FileHandle file = disk.open(path, FileSystem.OpenMode.WRITE)) {
-            if (how == 1 || file.size() == 0) {
-                file.truncate(0);
-            } else {
-                ByteBuffer one = ByteBuffer.allocate(1);
-                long at = random.nextLong(file.size());
-                file.read(one, at);
-                one.put(0, (byte) (one.get(0) ^ 1 << random.nextInt(Byte.SIZE)));
-                file.write(one.rewind(), at);
-            }
-        }
     }
 
     /** Copies the durable contents of the data directory, and returns the copy. */
@@ -544,7 +511,7 @@ final class SimBroker {
             closing.broker.store().abandon();
             diskAfterCrash();
         }
-        closing.coordination.close();
+        closing.links.closeAll();
         closing.die();
         process = null;
         cluster.network().processDied(closing);

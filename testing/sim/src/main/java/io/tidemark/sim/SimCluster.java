@@ -1,6 +1,5 @@
 package io.tidemark.sim;
 
-import io.tidemark.coordination.local.LocalStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -23,7 +22,8 @@ final class SimCluster implements AutoCloseable {
 
     private final SimWorld world;
     private final SimNetwork network;
-    private final LocalStore store;
+    private final List<SimStore> stores;
+    private final List<MoveCommand> commands = new ArrayList<>();
     private final List<SimBroker> brokers = new ArrayList<>();
     private final List<SimClient> clients = new ArrayList<>();
     private final EmbeddedHosts hosts = new EmbeddedHosts(this);
@@ -39,7 +39,7 @@ final class SimCluster implements AutoCloseable {
         }
         world = new SimWorld(seed, parameters, traces);
         network = new SimNetwork(world, state -> oracle().sometimes().reached(state));
-        store = LocalStore.create(world.scheduler()::nowNs);
+        stores = List.of(new SimStore("zk://first/t", world), new SimStore("etcd://second/t", world));
         oracle = new Oracle(this);
         for (int id = 1; id <= parameters.brokers(); id++) {
             brokers.add(new SimBroker(this, id, oracle));
@@ -48,7 +48,7 @@ final class SimCluster implements AutoCloseable {
     }
 
     private void tickStore() {
-        store.tick();
+        stores.forEach(store -> store.service.tick());
         world.scheduler().after(STORE_TICK_NS, this::tickStore);
     }
 
@@ -60,8 +60,23 @@ final class SimCluster implements AutoCloseable {
         return network;
     }
 
-    LocalStore store() {
-        return store;
+    /** Returns the coordination store that holds the cluster's metadata. */
+    SimStore store() {
+        return oracle.moves().usable();
+    }
+
+    /** Returns both coordination stores. Brokers are always configured with the first. */
+    List<SimStore> stores() {
+        return stores;
+    }
+
+    SimStore otherThan(SimStore store) {
+        return stores.get(1 - stores.indexOf(store));
+    }
+
+    /** Returns all commands so far, including those that have ended. */
+    List<MoveCommand> commands() {
+        return commands;
     }
 
     Oracle oracle() {
@@ -188,7 +203,7 @@ final class SimCluster implements AutoCloseable {
             for (SimBroker broker : brokers) {
                 broker.kill();
             }
-            store.close();
+            stores.forEach(store -> store.service.close());
         } finally {
             MDC.remove(SIMULATED);
         }

@@ -11,10 +11,11 @@ import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
-import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.coordination.local.LocalFaults;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * events arrive in order, and only at a live process.
  */
 final class SimCoordination implements Coordination {
+    final SimStore store;
     private final SimWorld world;
     private final SimProcess process;
     private final Coordination inner;
@@ -46,15 +49,17 @@ final class SimCoordination implements Coordination {
     private final List<Runnable> heldReads = new ArrayList<>();
     private boolean holdsReads;
     private boolean holdsReplies;
+    private boolean isClosed;
     private int repliesToLose;
     private int requests;
     private int writesToBackup;
     private @Nullable Map<Key, Entry> backup;
 
-    SimCoordination(SimProcess process, LocalStore store) {
+    SimCoordination(SimProcess process, SimStore store) {
+        this.store = store;
         this.process = process;
         this.world = process.world;
-        this.inner = store.connect(CoordinationConfig.builder()
+        this.inner = store.service.connect(CoordinationConfig.builder()
                 .clientName(process.name)
                 .callbackExecutor(this::reply)
                 .callbackErrorHandler(thrown -> {
@@ -67,6 +72,26 @@ final class SimCoordination implements Coordination {
 
     Coordination inner() {
         return inner;
+    }
+
+    /** Applies one of the store's faults to this client. */
+    void inject(BiConsumer<LocalFaults, Coordination> fault) {
+        fault.accept(store.faults(), inner);
+    }
+
+    void deliverDelayed() {
+        attributed(() -> {
+            inject(LocalFaults::deliverDelayed);
+            return true;
+        });
+    }
+
+    private <T> T attributed(Supplier<T> request) {
+        return process instanceof MoveCommand ? store.asCommand(request) : request.get();
+    }
+
+    boolean isClosed() {
+        return isClosed;
     }
 
     void holdCommits() {
@@ -188,13 +213,16 @@ final class SimCoordination implements Coordination {
         world.scheduler()
                 .after(
                         delayNs(),
-                        () -> call.get().whenComplete((value, failure) -> {
+                        () -> attributed(call).whenComplete((value, failure) -> {
                             if (failure == null) {
                                 result.complete(value);
                             } else {
                                 result.completeExceptionally(failure);
                             }
                         }));
+        if (process instanceof MoveCommand command) {
+            command.onRequest();
+        }
         return result;
     }
 
@@ -223,11 +251,40 @@ final class SimCoordination implements Coordination {
             writesToBackup++;
             return new CompletableFuture<>();
         }
-        if (txn.ops().stream().allMatch(op -> op.key().path().startsWith("/brokers/checkpoints/"))) {
+        if (!hasOutdatedGuard(txn)) {
+            txn.ops().forEach(this::checkVersion);
+        }
+        if (txn.ops().stream()
+                .filter(op -> op.kind() != TxnOp.Kind.CHECK)
+                .allMatch(op -> op.key().path().startsWith("/brokers/checkpoints/"))) {
             // Scenarios hold and count other writes. The store's own faults still apply.
             return request(() -> inner.commit(txn));
         }
-        return carry(process.isOfLaterVersion ? LaterValues.of(txn) : txn);
+        // A command copies values without parsing them.
+        return carry(process.isOfLaterVersion && !(process instanceof MoveCommand) ? LaterValues.of(txn) : txn);
+    }
+
+    /** Such a write can never apply. A broker that has not switched yet may send one with a version of the target. */
+    private boolean hasOutdatedGuard(Txn txn) {
+        TxnOp first = txn.ops().get(0);
+        Entry id = store.entries().get(SimStore.CLUSTER_ID);
+        return id != null
+                && first.kind() == TxnOp.Kind.CHECK
+                && first.key().equals(id.key())
+                && first.expected().modRevision() < id.version().modRevision();
+    }
+
+    /** A real store compares only a version's token, so a version of another store can match by chance (K-10). */
+    private void checkVersion(TxnOp op) {
+        boolean isCreation = op.kind() == TxnOp.Kind.CREATE || op.kind() == TxnOp.Kind.CREATE_EPHEMERAL;
+        if (!isCreation && !store.hasIssued(op.key(), op.expected())) {
+            SimViolation violation = new SimViolation(
+                    "K-10", process.name + " sent a version that the store never had: store=" + store + ", op=" + op);
+            // The caller may be a stage of a future, which would hide the exception.
+            world.scheduler().after(0, () -> {
+                throw violation;
+            });
+        }
     }
 
     private CompletionStage<TxnResult> carry(Txn txn) {
@@ -286,6 +343,7 @@ final class SimCoordination implements Coordination {
 
     @Override
     public void close() {
+        isClosed = true;
         inner.close();
     }
 }

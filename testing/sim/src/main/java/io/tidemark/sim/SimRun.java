@@ -153,6 +153,9 @@ final class SimRun {
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
         groups.finish();
+        if (!cluster.commands().isEmpty()) {
+            MoveEnd.moveWithoutFaults(cluster);
+        }
         int changes = cluster.oracle().leaderChanges();
         crashGapNs = OneCrash.check(cluster);
         awaitConvergence(cluster);
@@ -170,6 +173,7 @@ final class SimRun {
 
     private void converge(SimCluster cluster, Nemesis nemesis) {
         nemesis.heal();
+        MoveEnd.awaitUsableStore(cluster);
         cluster.runFor(2 * SECOND_NS);
         cluster.clients().forEach(SimClient::stopSending);
         cluster.hosts().stopSending();

@@ -219,7 +219,7 @@ public final class Simulate {
     }
 
     List<String> neverReached() {
-        return Arrays.stream(Sometimes.WANTED)
+        return Sometimes.wanted()
                 .filter(wanted -> !sometimes.containsKey(wanted))
                 .toList();
     }

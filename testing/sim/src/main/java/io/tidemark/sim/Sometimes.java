@@ -1,12 +1,14 @@
 package io.tidemark.sim;
 
+import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Counts how often runs reach rare states, as a measure of coverage. */
 final class Sometimes {
     /** The states that runs should reach. */
-    static final String[] WANTED = {
+    private static final String[] WANTED = {
         "unflushed data partly survived",
         "ack after a leader change",
         "single agent stalled",
@@ -55,6 +57,11 @@ final class Sometimes {
         "leader elected on flushed data after a power failure",
         "leader moved away",
         "leader restarted and elected again",
+        "live move aborted during its freeze",
+        "live move back completed",
+        "live move command killed",
+        "live move completed",
+        "two live move commands at once",
         "many partitions",
         "min ISR changed",
         "monotonic clock far too fast or slow",
@@ -100,6 +107,10 @@ final class Sometimes {
     static final String DELETED_BY_RETENTION = "records deleted by retention";
 
     private final Map<String, Integer> counts = new TreeMap<>();
+
+    static Stream<String> wanted() {
+        return Stream.concat(Arrays.stream(WANTED), MoveRules.wantedStates());
+    }
 
     void reached(String state) {
         counts.merge(state, 1, Integer::sum);

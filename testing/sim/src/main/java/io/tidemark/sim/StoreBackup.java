@@ -1,34 +1,18 @@
 package io.tidemark.sim;
 
-import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
-import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Txn;
-import io.tidemark.coordination.WatchListener;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /** The persistent keys of the simulated coordination store at one revision. */
 record StoreBackup(Map<Key, Entry> entries) {
     static StoreBackup of(SimCluster cluster) {
         Map<Key, Entry> entries = new LinkedHashMap<>();
-        try (Coordination client = connect(cluster)) {
-            client.watch(Key.ROOT, new WatchListener() {
-                        @Override
-                        public void onSnapshot(Listing state) {
-                            state.entries().forEach(entry -> entries.put(entry.key(), entry));
-                        }
-
-                        @Override
-                        public void onChanges(List<Change> changes, long revision) {}
-                    })
-                    .close();
-        }
+        cluster.store().entries().values().forEach(entry -> entries.put(entry.key(), entry));
         entries.keySet().removeIf(key -> key.path().matches("/controller|/brokers/ids/.*"));
         return new StoreBackup(entries);
     }
@@ -52,17 +36,8 @@ record StoreBackup(Map<Key, Entry> entries) {
             }
         });
         current.forEach((key, entry) -> txn.delete(key, entry.version()));
-        try (Coordination client = connect(cluster)) {
+        try (Coordination client = cluster.store().connect("backup", cluster.oracle()::failLater)) {
             client.commit(txn.build()).toCompletableFuture().join();
         }
-    }
-
-    private static Coordination connect(SimCluster cluster) {
-        return cluster.store()
-                .connect(CoordinationConfig.builder()
-                        .clientName("backup")
-                        .callbackExecutor(Runnable::run)
-                        .nanoClock(cluster.world().scheduler()::nowNs)
-                        .build());
     }
 }

@@ -3,23 +3,23 @@ package io.tidemark.sim;
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Faults of a large or badly run cluster: throttling, many partitions and manual edits to the store. */
 final class StoreFaults implements FaultFamily {
+    /** The prefix of keys that belong to another application. */
+    static final String FOREIGN_KEYS = "/notes/";
+
     private static final String HERD = "herd";
     private static final int HERD_PARTITIONS = 40;
 
     private final SimCluster cluster;
     private final Nemesis nemesis;
-    private @Nullable Coordination person;
 
     StoreFaults(SimCluster cluster, Nemesis nemesis) {
         this.cluster = cluster;
@@ -35,12 +35,11 @@ final class StoreFaults implements FaultFamily {
                     return false;
                 }
                 int calls = 1 + fault.number() % 40;
-                for (int i = 0; i < calls; i++) {
-                    cluster.store()
-                            .faults()
-                            .failNext(
-                                    process.coordination.inner(),
-                                    new ConnectionLostException("injected: too many calls at once"));
+                for (SimCoordination client : process.links.to(cluster.stores())) {
+                    for (int i = 0; i < calls; i++) {
+                        client.inject((faults, inner) -> faults.failNext(
+                                inner, new ConnectionLostException("injected: too many calls at once")));
+                    }
                 }
                 nemesis.reached("coordination requests throttled");
             }
@@ -61,57 +60,49 @@ final class StoreFaults implements FaultFamily {
                 nemesis.reached("many partitions");
             }
             default -> {
-                edit(fault.number());
+                // A move does not copy what is written by hand during its freeze.
+                if (cluster.store().state() != SimStore.State.OPEN) {
+                    return false;
+                }
+                try (Coordination person = cluster.store().connect("a person", cluster.oracle()::failLater)) {
+                    edit(person, fault.number());
+                }
                 nemesis.reached("store edited by hand");
             }
         }
         return true;
     }
 
-    private void edit(int number) {
+    private static void edit(Coordination person, int number) {
         switch (number % 6) {
-            case 0 -> write("/brokers/topics/" + SimClient.TOPIC + "/read-me", "ask before you delete this");
-            case 1 -> write("/admin/reassign_partitions", "{\"partitions\":[{\"topic\":");
-            case 2 -> write("/admin/preferred_replica_election", "t-0, please");
-            case 3 -> write("/admin/delete_topics/nobody-has-this", "");
-            case 4 -> write("/notes/" + number, "not ours");
-            default -> delete("/controller");
+            case 0 -> write(person, "/brokers/topics/" + SimClient.TOPIC + "/read-me", "ask before you delete this");
+            case 1 -> write(person, "/admin/reassign_partitions", "{\"partitions\":[{\"topic\":");
+            case 2 -> write(person, "/admin/preferred_replica_election", "t-0, please");
+            case 3 -> write(person, "/admin/delete_topics/nobody-has-this", "");
+            case 4 -> write(person, FOREIGN_KEYS + number, "not ours");
+            default -> delete(person, "/controller");
         }
     }
 
-    private void write(String path, String text) {
+    private static void write(Coordination person, String path, String text) {
         Key key = Key.of(path);
         byte[] value = text.getBytes(StandardCharsets.UTF_8);
-        Optional<Entry> present = read(key);
+        Optional<Entry> present = read(person, key);
         Txn.Builder txn = Txn.builder();
         present.ifPresentOrElse(entry -> txn.update(key, value, entry.version()), () -> txn.create(key, value));
-        var unused = person().commit(txn.build());
+        var unused = person.commit(txn.build());
     }
 
-    private void delete(String path) {
+    private static void delete(Coordination person, String path) {
         Key key = Key.of(path);
-        read(key).ifPresent(entry -> {
+        read(person, key).ifPresent(entry -> {
             var unused =
-                    person().commit(Txn.builder().delete(key, entry.version()).build());
+                    person.commit(Txn.builder().delete(key, entry.version()).build());
         });
     }
 
     /** The in-memory store replies synchronously. */
-    private Optional<Entry> read(Key key) {
-        return person().get(key, ReadMode.LINEARIZABLE).toCompletableFuture().join();
-    }
-
-    private Coordination person() {
-        Coordination connected = person;
-        if (connected == null) {
-            connected = cluster.store()
-                    .connect(CoordinationConfig.builder()
-                            .clientName("a person")
-                            .callbackExecutor(Runnable::run)
-                            .nanoClock(cluster.world().scheduler()::nowNs)
-                            .build());
-            person = connected;
-        }
-        return connected;
+    private static Optional<Entry> read(Coordination person, Key key) {
+        return person.get(key, ReadMode.LINEARIZABLE).toCompletableFuture().join();
     }
 }

@@ -25,7 +25,7 @@ class ProtocolDocumentTest {
     private static final Path ROOT = Path.of("../..");
     private static final Path PROTOCOL = ROOT.resolve("docs/internals/protocol.md");
     /** How many faults have numbers. */
-    private static final int FAULTS = 53;
+    private static final int FAULTS = 54;
 
     private static final Pattern RULE = Pattern.compile("(?m)^\\*\\*(R\\d+a?)\\. ");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| (R\\d+a?) \\| (.*) \\| (.*) \\|$");
