@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to move a cluster's metadata while its brokers run: claim, copy, join, freeze, compare, commit, open.
- * docs/internals/protocol.md explains why it is safe.
+ * docs/internals/live-move.md explains why it is safe.
  *
  * <p>Every write to the source is conditional on the record of this attempt, and every write to the target on its
  * marker. An attempt that another one has replaced therefore changes nothing.
