@@ -53,7 +53,7 @@ public final class Ensemble {
         Random random = new Random(Machine.nanoTime());
         String program = backend == Backend.ZK ? "zookeeper" : "etcd";
         for (int id = 1; id <= size; id++) {
-            String name = size == 1 ? program : "member-" + id;
+            String name = size == 1 ? program : program + "-" + id;
             members.add(new Member(id, name, Ports.findFree(random), Ports.findFree(random), Ports.findFree(random)));
         }
         servers = members.stream()

@@ -32,7 +32,9 @@ record Fault(Kind kind, int target, int peer, Duration delay, Duration duration)
         KILL_MEMBER(Scope.MEMBER),
         PAUSE_MEMBER(Scope.MEMBER),
         ROLLING_RESTART(Scope.CLUSTER),
-        OVERLOAD(Scope.CLUSTER);
+        OVERLOAD(Scope.CLUSTER),
+        MOVE(Scope.CLUSTER),
+        DRAIN(Scope.CLUSTER);
 
         final Scope scope;
 
@@ -52,7 +54,7 @@ record Fault(Kind kind, int target, int peer, Duration delay, Duration duration)
             case BROKER -> kind + " broker=" + target + time;
             case LINK -> kind + " from=" + target + " to=" + peer + time;
             case MEMBER -> kind + " member=" + target + time;
-            case CLUSTER -> kind.toString();
+            case CLUSTER -> kind + (kind == Kind.DRAIN ? " broker=" + target : "");
         };
     }
 }

@@ -1,8 +1,16 @@
 package io.tidemark.tools.soak;
 
+import io.tidemark.client.Admin;
+import io.tidemark.client.MoveOptions;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.migration.MigrationException;
+import io.tidemark.tools.cluster.Ensemble;
+import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.MemoryDisk;
+import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -12,14 +20,20 @@ record FaultInjector(
         Network network,
         Recovery recovery,
         Overload overload,
+        SoakReport report,
         @Nullable MemoryDisk disk) {
     boolean supports(Fault fault) {
-        return fault.kind() != Fault.Kind.FULL_DISK || disk != null;
+        return switch (fault.kind()) {
+            case FULL_DISK -> disk != null;
+            case MOVE -> cluster.stores().hasMoves();
+            default -> true;
+        };
     }
 
     /** Returns when the fault has ended and the processes that it stopped are running again. */
     void inject(Fault fault) {
         int target = fault.target();
+        Ensemble ensemble = cluster.stores().current();
         switch (fault.kind()) {
             case KILL, WIPE -> {
                 cluster.broker(target).kill();
@@ -31,26 +45,29 @@ record FaultInjector(
                 cluster.restart(target);
             }
             case KILL_MEMBER -> {
-                cluster.ensemble().member(target).kill();
+                ensemble.member(target).kill();
                 Machine.delay(fault.duration());
-                cluster.ensemble().member(target).start();
-                cluster.ensemble().awaitServing(target);
+                ensemble.member(target).start();
+                ensemble.awaitServing(target);
             }
             case PAUSE -> hold(fault, cluster.broker(target).process().pause()::close);
             case PAUSE_MEMBER -> {
-                hold(fault, cluster.ensemble().member(target).process().pause()::close);
-                cluster.ensemble().awaitServing(target);
+                hold(fault, ensemble.member(target).process().pause()::close);
+                ensemble.awaitServing(target);
             }
             case FULL_DISK -> {
                 MemoryDisk mounted = Objects.requireNonNull(disk);
                 mounted.fill();
                 hold(fault, mounted::free);
             }
-            case ISOLATE -> hold(fault, network.cut(target, Network.CLIENTS, Network.COORDINATION, 1, 2, 3));
+            case ISOLATE ->
+                hold(fault, network.cut(target, Network.CLIENTS, Network.COORDINATION, 1, 2, 3, SoakCluster.SPARE));
             case CUT_COORDINATION -> hold(fault, network.cut(target, Network.COORDINATION));
             case CUT -> hold(fault, network.cut(target, fault.peer()));
             case ONE_WAY -> hold(fault, network.cutOneWay(target, fault.peer()));
             case OVERLOAD -> overload.burst(fault.duration());
+            case MOVE -> repeat("the move", cluster.stores()::move);
+            case DRAIN -> drainAndRefill(target);
             case ROLLING_RESTART -> {
                 for (int id = target; id <= FaultPlan.NODES; id++) {
                     cluster.broker(id).terminate();
@@ -59,6 +76,37 @@ record FaultInjector(
                 }
             }
         }
+    }
+
+    /** Moves a broker's replicas to the spare one and back. The spare starts with an empty directory each time. */
+    private void drainAndRefill(int broker) {
+        Admin admin = recovery.admin();
+        int spare = SoakCluster.SPARE;
+        cluster.restart(spare);
+        repeat("the drain", () -> admin.drainBrokers(List.of(broker), MoveOptions.defaults()));
+        repeat("the end of the drain", () -> admin.cancelDrain(broker));
+        repeat("the drain of the spare", () -> admin.drainBrokers(List.of(spare), MoveOptions.defaults()));
+        cluster.broker(spare).terminate();
+        Directories.delete(cluster.dataDirectory(spare));
+        cluster.awaitDeregistered(spare);
+    }
+
+    /** The round's other fault can fail an operation. As an operator would, this runs it again. */
+    private void repeat(String what, Runnable operation) {
+        Machine.await(
+                what,
+                Server.TIMEOUT,
+                () -> {
+                    try {
+                        operation.run();
+                        return true;
+                    } catch (MigrationException | TidemarkException | IllegalArgumentException failed) {
+                        report.progress("  " + what + " failed and is repeated: " + failed.getMessage());
+                        Machine.delay(Duration.ofSeconds(1));
+                        return false;
+                    }
+                },
+                () -> "");
     }
 
     private static void hold(Fault fault, Runnable revert) {

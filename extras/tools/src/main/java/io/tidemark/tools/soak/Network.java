@@ -3,6 +3,8 @@ package io.tidemark.tools.soak;
 import io.tidemark.tools.system.LinkProxy;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Ports;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -42,6 +44,16 @@ final class Network implements AutoCloseable {
 
     LinkProxy proxyToMember(int fromBroker, int port) {
         return add(new LinkProxy(newPort(), port, 0, prefix -> link(fromBroker, COORDINATION)));
+    }
+
+    /** Creates a proxy that listens on the member's port, at the broker's {@link #ownAddress}. */
+    LinkProxy proxyAtOwnAddress(int fromBroker, int port) {
+        return add(new LinkProxy(ownAddress(fromBroker), port, port, 0, prefix -> link(fromBroker, COORDINATION)));
+    }
+
+    /** Returns the loopback address to which a broker resolves {@code localhost}. */
+    static InetAddress ownAddress(int broker) {
+        return new InetSocketAddress("127.0.0." + (10 + broker), 0).getAddress();
     }
 
     static int sender(byte[] hello) {

@@ -8,6 +8,8 @@ import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.MemoryDisk;
+import io.tidemark.tools.system.Ports;
+import io.tidemark.tools.system.Programs;
 import io.tidemark.tools.system.ResourceUsage;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Worker;
@@ -40,7 +42,8 @@ final class Soak {
             long seed,
             int rate,
             Set<Fault.Kind> faults,
-            Set<CheckedLoad.Plant> plants) {}
+            Set<CheckedLoad.Plant> plants,
+            long silenceMaxMs) {}
 
     private record Injected(Fault fault, long fromNs, long toNs) {}
 
@@ -53,7 +56,8 @@ final class Soak {
     void run() {
         Shutdown hook = Shutdown.onSignal(this::cleanUp);
         try {
-            SoakCluster cluster = new SoakCluster(options.backend(), launcher, network);
+            SoakStores stores = new SoakStores(options.backend(), hasMoves(), launcher, network);
+            SoakCluster cluster = new SoakCluster(stores, options.silenceMaxMs(), launcher, network);
             mountDisk();
             cluster.start();
             report.progress("the cluster has started");
@@ -64,6 +68,17 @@ final class Soak {
             cleanUp();
             hook.close();
         }
+    }
+
+    private boolean hasMoves() {
+        if (!options.faults().contains(Fault.Kind.MOVE)) {
+            return false;
+        }
+        boolean isPossible = Programs.find("etcd").isPresent() && Ports.canBind(Network.ownAddress(1), 0);
+        if (!isPossible) {
+            report.progress("skipping moves: they need the program etcd, and loopback addresses other than 127.0.0.1");
+        }
+        return isPossible;
     }
 
     private synchronized void mountDisk() {
@@ -94,7 +109,7 @@ final class Soak {
                 recovery.await();
                 List<ResourceUsage> before =
                         SoakCluster.IDS.stream().map(cluster::usage).toList();
-                runRounds(new FaultInjector(cluster, network, recovery, overload, disk), load);
+                runRounds(new FaultInjector(cluster, network, recovery, overload, report, disk), load);
                 report.history(load.finish());
                 report.print(load.progress() + " overloadRecords=" + overload.acknowledged());
                 SoakCluster.IDS.forEach(id -> checkResources(cluster, id, before.get(id - 1)));

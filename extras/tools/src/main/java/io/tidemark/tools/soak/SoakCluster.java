@@ -3,9 +3,9 @@ package io.tidemark.tools.soak;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
+import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.LinkProxy;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
@@ -20,26 +20,18 @@ import java.util.Optional;
 final class SoakCluster {
     static final List<Integer> IDS = List.of(1, 2, 3);
 
+    /** A fourth broker, which runs only while another one is drained. */
+    static final int SPARE = 4;
+
     private final Launcher launcher;
-    private final Ensemble ensemble;
+    private final SoakStores stores;
     private final List<Server> brokers = new ArrayList<>();
     private final List<String> addresses = new ArrayList<>();
 
-    SoakCluster(Ensemble.Backend backend, Launcher launcher, Network network) {
+    SoakCluster(SoakStores stores, long silenceMaxMs, Launcher launcher, Network network) {
         this.launcher = launcher;
-        this.ensemble = backend == Ensemble.Backend.ZK
-                ? new Ensemble(backend, launcher, FaultPlan.NODES)
-                : new Ensemble(backend, launcher, FaultPlan.NODES, "--auto-compaction-retention=5m");
-        // Each broker reaches each member through a proxy of its own. Indexed by member, then by broker.
-        List<List<LinkProxy>> links = new ArrayList<>();
-        for (int member : IDS) {
-            List<LinkProxy> proxies = IDS.stream()
-                    .map(broker -> network.proxyToMember(broker, ensemble.port(member)))
-                    .toList();
-            ensemble.member(member).setProxies(proxies);
-            links.add(proxies);
-        }
-        for (int id : IDS) {
+        this.stores = stores;
+        for (int id = 1; id <= SPARE; id++) {
             int port = network.newPort();
             LinkProxy proxy = network.proxyToBroker(id, port);
             List<String> command = List.of(
@@ -48,19 +40,29 @@ final class SoakCluster {
                     "--set=lanes=2",
                     "--set=segment.bytes=" + (4 << 20),
                     "--set=leader.rebalance.interval.ms=10000",
+                    "--set=broker.silence.max.ms=" + silenceMaxMs,
                     "--set=start.timeout.ms=" + Server.TIMEOUT.toMillis());
-            String uri = ensemble.uri(
-                    links.stream().map(proxies -> proxies.get(id - 1).port()));
+            String uri = id == SPARE ? stores.current().uri() : stores.configuredUri(id);
             brokers.add(launcher.broker(id, dataDirectory(id), uri, port, command));
             broker(id).setProxies(List.of(proxy));
-            addresses.add("127.0.0.1:" + proxy.port());
+            if (id != SPARE) {
+                addresses.add("127.0.0.1:" + proxy.port());
+            }
         }
     }
 
     void start() {
-        ensemble.start();
-        brokers.forEach(Server::start);
-        brokers.forEach(broker -> broker.awaitReady(Server.TIMEOUT));
+        stores.start();
+        for (int id : IDS) {
+            if (stores.hasMoves()) {
+                Path home = launcher.home(Launcher.brokerName(id));
+                Directories.create(home);
+                String line = Network.ownAddress(id).getHostAddress() + " localhost\n";
+                LocalFiles.write(home.resolve("hosts"), line, "broker's hosts file", "check --directory");
+            }
+            broker(id).start();
+        }
+        IDS.forEach(id -> broker(id).awaitReady(Server.TIMEOUT));
     }
 
     void restart(int id) {
@@ -73,10 +75,11 @@ final class SoakCluster {
         Machine.await(
                 "the session of broker " + id + " to expire",
                 Server.TIMEOUT,
-                () -> ensemble.check(
-                        ensemble.uri(),
-                        client -> client.get(MetadataKeys.brokerId(id), ReadMode.LINEARIZABLE)
-                                .thenApply(Optional::isEmpty)),
+                () -> stores.current()
+                        .check(
+                                stores.current().uri(),
+                                client -> client.get(MetadataKeys.brokerId(id), ReadMode.LINEARIZABLE)
+                                        .thenApply(Optional::isEmpty)),
                 () -> "");
     }
 
@@ -84,8 +87,8 @@ final class SoakCluster {
         return brokers.get(id - 1);
     }
 
-    Ensemble ensemble() {
-        return ensemble;
+    SoakStores stores() {
+        return stores;
     }
 
     Path dataDirectory(int id) {
@@ -110,6 +113,6 @@ final class SoakCluster {
 
     void requireNoCrash() {
         brokers.forEach(Server::requireNoCrash);
-        ensemble.requireNoCrash();
+        stores.requireNoCrash();
     }
 }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         name = "soak",
         description = {
             "Runs a local cluster under load and overlapping faults.",
-            "Starts three brokers and three coordination members. Exits with 0 only if the cluster always recovers, "
+            "Starts three brokers, ZooKeeper and etcd. Exits with 0 only if the cluster always recovers, "
                     + "no record is lost, duplicated or reordered, and no broker leaks resources."
         })
 public final class SoakCommand extends Subcommand implements Callable<Integer> {
@@ -50,6 +50,12 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
             split = ",",
             description = "The faults to inject (default: all): ${COMPLETION-CANDIDATES}.")
     private Set<Fault.Kind> faults = new HashSet<>();
+
+    @Option(
+            names = "--silence-max-ms",
+            paramLabel = "MS",
+            description = "The brokers' broker.silence.max.ms; -1 turns it off (default: 500).")
+    private long silenceMaxMs = 500;
 
     @Option(
             names = "--plant",
@@ -107,6 +113,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
                     + "; lower --rate or --minutes, or set TIDEMARK_OPTS=-XmxSIZE");
         }
         Set<Fault.Kind> kinds = faults.isEmpty() ? EnumSet.allOf(Fault.Kind.class) : faults;
-        return new Soak.Options(backend, Duration.ofMillis((long) (minutes * 60_000)), seed, rate, kinds, plants);
+        return new Soak.Options(
+                backend, Duration.ofMillis((long) (minutes * 60_000)), seed, rate, kinds, plants, silenceMaxMs);
     }
 }

@@ -22,6 +22,7 @@ public final class LinkProxy implements AutoCloseable {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
     private static final long BLOCKED_POLL_NS = 20_000_000;
 
+    private final InetAddress address;
     private final int port;
     private final int targetPort;
     private final int prefixBytes;
@@ -36,6 +37,12 @@ public final class LinkProxy implements AutoCloseable {
 
     /** Creates a proxy that is not listening yet. The first {@code prefixBytes} of a connection select its link. */
     public LinkProxy(int port, int targetPort, int prefixBytes, Function<byte[], Link> links) {
+        this(HOST, port, targetPort, prefixBytes, links);
+    }
+
+    /** Creates a proxy that listens on another loopback address. */
+    public LinkProxy(InetAddress address, int port, int targetPort, int prefixBytes, Function<byte[], Link> links) {
+        this.address = address;
         this.port = port;
         this.targetPort = targetPort;
         this.prefixBytes = prefixBytes;
@@ -55,7 +62,7 @@ public final class LinkProxy implements AutoCloseable {
             ServerSocket server = new ServerSocket();
             listener = server;
             server.setReuseAddress(true);
-            server.bind(new InetSocketAddress(HOST, port));
+            server.bind(new InetSocketAddress(address, port));
             acceptor = start(() -> accept(server));
         } catch (IOException e) {
             refuse();

@@ -28,7 +28,7 @@ public final class Ports {
     public static int findFree(RandomGenerator random) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             int port = random.nextInt(FIRST_PORT, END_PORT);
-            if (TRIED.add(port) && isFree(port)) {
+            if (TRIED.add(port) && canBind(InetAddress.getLoopbackAddress(), port)) {
                 return port;
             }
         }
@@ -45,9 +45,9 @@ public final class Ports {
         return ports;
     }
 
-    private static boolean isFree(int port) {
+    public static boolean canBind(InetAddress address, int port) {
         try (ServerSocket socket = new ServerSocket()) {
-            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            socket.bind(new InetSocketAddress(address, port));
             return true;
         } catch (IOException taken) {
             return false;
