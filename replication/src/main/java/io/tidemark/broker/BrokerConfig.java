@@ -170,10 +170,9 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.COORDINATION_SECURITY.get(values.byName);
     }
 
-    /** Returns the file with the credentials and TLS settings for the target of a live move. */
+    /** Returns the file with the credentials for the target of a live move; an empty path for the default. */
     public Path coordinationNextFile() {
-        Path file = BrokerSetting.COORDINATION_NEXT_FILE.get(values.byName);
-        return file.toString().isEmpty() ? dataDirectory().resolve(NextCoordinationFile.NAME) : file;
+        return BrokerSetting.COORDINATION_NEXT_FILE.get(values.byName);
     }
 
     /** Returns the security settings for connections with clients and other brokers. */

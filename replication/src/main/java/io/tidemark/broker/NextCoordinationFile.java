@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /** Reads the credentials and TLS settings for the store that a cluster moves to. */
 final class NextCoordinationFile {
     /** The default name, in the data directory. */
-    static final String NAME = "coordination-next.properties";
+    private static final String NAME = "coordination-next.properties";
 
     private static final String URI = "coordination";
     private static final String PREFIX = URI + ".";
@@ -26,7 +26,9 @@ final class NextCoordinationFile {
      *
      * @throws IllegalArgumentException if the file is unusable, or is for another store
      */
-    static CoordinationSecurity read(Path file, String uri) {
+    static CoordinationSecurity read(BrokerConfig config, String uri) {
+        Path named = config.coordinationNextFile();
+        Path file = named.toString().isEmpty() ? config.dataDirectory().resolve(NAME) : named;
         if (!new SystemFileSystem().exists(file)) {
             return CoordinationSecurity.none();
         }

@@ -76,7 +76,7 @@ final class StoreClients implements StoreOpener {
         }
         return uri.equals(config.coordination())
                 ? config.coordinationSecurity()
-                : NextCoordinationFile.read(config.coordinationNextFile(), uri);
+                : NextCoordinationFile.read(config, uri);
     }
 
     @Override
