@@ -174,14 +174,14 @@ final class ElectionScenarios {
         SimBroker b = scenario.replica(0, a);
         scenario.commit(5);
         scenario.runFor(SECOND_NS);
-        SeenRecord.Member before = scenario.record().leader();
+        int epoch = scenario.record().leaderEpoch();
         scenario.kill(b);
         scenario.powerOff(a);
+        // Both sessions then end together. Otherwise the next controller could elect B while it is still registered.
+        scenario.cluster.store().faults().extendSessions();
         scenario.restart(a);
         scenario.runFor(10 * SECOND_NS);
-        // B is elected in its absence if its session happens to outlast that of A.
-        SeenRecord.Member leader = scenario.record().leader();
-        assertTrue(leader.equals(before) || leader.broker() == b.id, leader.toString());
+        assertEquals(epoch, scenario.record().leaderEpoch());
         scenario.start(b);
         scenario.awaitLeader(b);
         scenario.commit(1);
