@@ -54,7 +54,7 @@ public record Key(String path) implements Comparable<Key> {
 
     private static void checkPart(String path, String part) {
         if (part.isEmpty()) {
-            throw invalid(path, "a part is empty");
+            throw invalid(path, "a part is empty, as after a repeated or trailing slash");
         }
         if (part.equals(".") || part.equals("..")) {
             throw invalid(path, "a part is '.' or '..'");

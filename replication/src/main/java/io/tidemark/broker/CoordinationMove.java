@@ -84,8 +84,9 @@ record CoordinationMove(
             }
         } catch (ExecutionException | TimeoutException failed) {
             Throwable cause = MoveFailure.unwrap(failed);
-            throw new IllegalStateException(
-                    "the move did not finish: coordination=" + currentUri() + ": " + cause.getMessage(), cause);
+            String problem = cause.getMessage() + "; the broker uses " + currentUri();
+            LOG.warn("broker {} did not finish the move: {}", config.brokerId(), LogText.escape(problem));
+            throw new IllegalStateException(problem, cause);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(

@@ -44,6 +44,9 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     private final AtomicLong unexpectedFailures = new AtomicLong();
     private volatile long brokenReplicas;
     private volatile boolean hasFailed;
+    /** Whether the broker has registered, or has said why it cannot. */
+    private volatile boolean isStartReported;
+
     private volatile String lastFailure = "";
 
     ConductorEventLogger(int brokerId, ClusterView view, Supplier<Map<String, Long>> laneCounters) {
@@ -101,6 +104,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     }
 
     void registered(Registration registration) {
+        isStartReported = true;
         LOG.info(
                 "Broker {} registered: incarnation={}, intactSince={}, clusterId={}",
                 brokerId,
@@ -140,7 +144,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     @Override
     public void attemptFailed(Throwable cause) {
         lastFailure = String.valueOf(cause.getMessage());
-        if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
+        if (cause instanceof CoordinationException && !isStartReported) {
+            isStartReported = true;
+            LOG.warn("Broker {} is waiting for its coordination store: {}", brokerId, LogText.escape(lastFailure));
+        } else if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
             LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
         } else if (cause instanceof BrokerIdInUseException) {
             LOG.warn("Broker {} cannot register yet: {}", brokerId, cause.getMessage());
