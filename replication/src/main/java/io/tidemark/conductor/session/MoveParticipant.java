@@ -3,6 +3,7 @@ package io.tidemark.conductor.session;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Watch;
@@ -51,6 +52,9 @@ public final class MoveParticipant implements AutoCloseable {
     private boolean hasConnected;
     private boolean isCommitted;
     private boolean isChanged;
+    /** Whether the last read of the record has failed, so that a move may be in progress. */
+    private boolean isUnread;
+
     private boolean isAskingSource;
     private boolean isAskingTarget;
     private boolean isClosed;
@@ -105,7 +109,7 @@ public final class MoveParticipant implements AutoCloseable {
             // A new incarnation has followed the marker, or the cluster has moved back without this broker.
             end();
         }
-        boolean isDue = move != null && pollNs - now <= 0;
+        boolean isDue = (move != null || isUnread) && pollNs - now <= 0;
         if (isDue) {
             pollNs = now + POLL_NS;
             checkHealth();
@@ -149,6 +153,7 @@ public final class MoveParticipant implements AutoCloseable {
         Store asked = stores.current();
         MoveRecord known = move;
         isChanged = false;
+        isUnread = false;
         isAskingSource = true;
         calls.then(
                 known == null || abortReason == null
@@ -161,8 +166,9 @@ public final class MoveParticipant implements AutoCloseable {
                     }
                 },
                 failure -> {
-                    // A move that is not known yet waits for this broker, and then fails.
                     isAskingSource = false;
+                    isUnread = MoveFailure.origin(failure) instanceof CoordinationException;
+                    pollNs = nowNs + POLL_NS;
                     events.attemptFailed(MoveFailure.origin(failure));
                 });
     }

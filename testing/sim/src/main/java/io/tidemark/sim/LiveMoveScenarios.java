@@ -97,6 +97,25 @@ final class LiveMoveScenarios {
         failOver(scenario);
     }
 
+    // L-17: the only broker that can end the freeze loses one of its first requests.
+    void shouldEndAFreezeThatAStartingBrokerFailsToRead(Scenario scenario) {
+        for (int request = 3; request <= 5; request++) {
+            pausedIn(Phase.FROZEN, scenario).die();
+            scenario.cluster.brokers().forEach(scenario::kill);
+            SimBroker first = scenario.cluster.broker(1);
+            scenario.start(first);
+            scenario.cluster
+                    .store()
+                    .faults()
+                    .dropRequest(scenario.process(first).coordination.inner(), request);
+            MoveEnd.awaitUsableStore(scenario.cluster);
+            scenario.start(scenario.cluster.broker(2));
+            scenario.start(scenario.cluster.broker(3));
+            scenario.awaitIsrSize(3);
+            scenario.commit(1);
+        }
+    }
+
     void shouldOpenTheTargetWhenTheCommandAndAllBrokersDieAfterTheCommit(Scenario scenario) {
         scenario.commit(3);
         MoveCommand command = pausedIn(Phase.COMMITTED, scenario);
