@@ -10,6 +10,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.admin.AdminCall;
 import io.tidemark.client.internal.admin.AdminRequests;
+import io.tidemark.client.internal.admin.DeleteRecordsCall;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.CoordinatorRoute;
 import io.tidemark.client.internal.agent.GroupCall;
@@ -30,6 +31,7 @@ import io.tidemark.wire.GroupRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +123,19 @@ public final class SteppedClient {
 
     public CompletableFuture<AdminReply> electUnclean(String name) {
         return partitions(AdminOperation.ELECT_UNCLEAN, whole(name));
+    }
+
+    /** Completes with the new log start offset. The client must have the topic's metadata. */
+    public CompletableFuture<Long> deleteRecords(String topic, int partition, long beforeOffset) {
+        ClientAgent.Context context = agent.started().join();
+        DeleteRecordsCall call = new DeleteRecordsCall(
+                Objects.requireNonNull(agent.view().topic(topic), topic),
+                partition,
+                beforeOffset,
+                context.metadata(),
+                clock.nanoTime() + context.requestTimeoutNs());
+        agent.execute(() -> context.calls().add(call));
+        return call.result();
     }
 
     public CompletableFuture<GroupReply> group(GroupRequest request) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Asks the leader to delete records, then polls it and every other ISR member until its log start has moved. With
  * offset 0, this only checks that they all support deletion.
  */
-final class DeleteRecordsCall extends Call<Long> {
+public final class DeleteRecordsCall extends Call<Long> {
     private final TopicDescription topic;
     private final int partition;
     private final Metadata metadata;
@@ -35,7 +35,8 @@ final class DeleteRecordsCall extends Call<Long> {
     private int broker = -1;
     private boolean isLeader;
 
-    DeleteRecordsCall(TopicDescription topic, int partition, long beforeOffset, Metadata metadata, long deadlineNs) {
+    public DeleteRecordsCall(
+            TopicDescription topic, int partition, long beforeOffset, Metadata metadata, long deadlineNs) {
         super("deleting records of " + topic.name() + "-" + partition, deadlineNs);
         this.topic = topic;
         this.partition = partition;
