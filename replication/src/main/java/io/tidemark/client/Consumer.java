@@ -31,7 +31,8 @@ import java.util.concurrent.CompletableFuture;
  * ConsumerConfig#groupId() group id}, either kind of consumer can {@link #commit()} its positions, and starts at the
  * committed ones. Calls that query a broker wait for {@link ClientConfig#requestTimeout()} at most.
  *
- * <p><b>Threading:</b> one thread at a time; {@link #wakeup()} and {@link #close()} may be called from any thread.
+ * <p><b>Threading:</b> one thread at a time; {@link #readBarrier}, {@link #readBarrierAsync}, {@link #wakeup()} and
+ * {@link #close()} may be called from any thread.
  */
 public interface Consumer extends AutoCloseable {
     /**
@@ -213,10 +214,40 @@ public interface Consumer extends AutoCloseable {
     }
 
     /**
-     * Queries the high watermarks of any partitions, assigned or not.
+     * Queries the high watermarks of any partitions, assigned or not. This is not a read barrier: a leader that was
+     * replaced without knowing it reports an end below acknowledged records. Use {@link #readBarrier} to cover them.
      */
     default Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         throw Unimplemented.method(Consumer.class, "endOffsets", this);
+    }
+
+    /**
+     * Returns for each partition an end offset above every record that was committed before this call, and so above
+     * every write that any client had acknowledged with {@link Acks#ALL}. State built from the records below it can
+     * serve a linearizable read. Each leader confirms the offset with its in-sync replicas, in one round trip. After a
+     * failover, the call goes to the new leader.
+     *
+     * <p>Thread-safe, also during a {@code poll} on another thread. It neither moves a position nor waits for records
+     * to be polled, and {@link #wakeup()} does not affect it.
+     *
+     * @param partitions any partitions, assigned or not; the result is not a snapshot across them
+     * @throws NotEnoughReplicasException if an ISR stays below its minimum for {@link ClientConfig#requestTimeout()}
+     * @throws UnknownTopicException if a topic does not exist
+     * @throws IllegalArgumentException if a topic has no such partition
+     * @throws BackPressureException if this consumer has 65,536 incomplete barriers, counting each partition
+     * @throws TidemarkException after the request timeout, or at once if an in-sync replica's broker is too old
+     */
+    default Map<TopicPartition, Long> readBarrier(Collection<TopicPartition> partitions) {
+        throw Unimplemented.method(Consumer.class, "readBarrier", this);
+    }
+
+    /**
+     * Like {@link #readBarrier}, without waiting. May also be called from a callback.
+     *
+     * @return the offsets or the failure; completes on the client's thread, so attached stages must not block
+     */
+    default CompletableFuture<Map<TopicPartition, Long>> readBarrierAsync(Collection<TopicPartition> partitions) {
+        throw Unimplemented.method(Consumer.class, "readBarrierAsync", this);
     }
 
     /**

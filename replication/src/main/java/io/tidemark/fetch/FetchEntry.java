@@ -50,6 +50,14 @@ final class FetchEntry {
     long sentLogStartOffset = -1;
     long sentTombstoneLimit;
 
+    /** The last of the {@link BarrierRounds} that was queued for the follower, and its leader epoch. */
+    long askedRound;
+
+    int askedEpoch;
+    long confirmedRound;
+    /** Whether the entry is queued in {@link FetchSession#unsentRounds}. */
+    boolean roundQueued;
+
     FetchEntry(FetchSession session, PartitionId id) {
         this.session = session;
         this.id = id;

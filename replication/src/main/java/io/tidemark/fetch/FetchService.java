@@ -37,12 +37,6 @@ public final class FetchService {
 
     public static final int WAIT_MAX_MS = 60_000;
 
-    /** The largest batch that a broker may accept; leaves room in a frame for the reply header. */
-    private static final int REPLY_BYTES_MAX = 15 << 20;
-
-    /** How far a further partition's first batch may exceed the requested size. The follower's buffer allows for it. */
-    private static final int EXCESS_BYTES_MAX = 128 * 1024;
-
     private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final int NO_SEQUENCE = -1;
 
@@ -146,6 +140,12 @@ public final class FetchService {
         for (FetchRequestDecoder.ForgottenDecoder f : request.forgotten()) {
             forget(session, f, nowNs);
         }
+        BarrierRounds.onConfirmed(session, request);
+        serveLater(session);
+    }
+
+    /** Includes the session in the next {@link #serve}. */
+    void serveLater(FetchSession session) {
         if (!toServe.contains(session)) {
             toServe.add(session);
         }
@@ -349,19 +349,19 @@ public final class FetchService {
         return PartitionLeader.diverges(entry.lastFetchedEpoch, entry.fetchOffset, known.epoch(), known.endOffset());
     }
 
-    /** Replies if there is data or an error, or the wait has expired. */
+    /** Replies if there is data, an error or a barrier round, or the wait has expired. */
     private boolean reply(FetchSession session, long nowNs) {
         chosenBytes = 0;
         chosenCount = 0;
         sliceCount = 0;
         try {
             choose(session, nowNs);
-            if (chosenCount == 0 && nowNs < session.parkedUntilNs) {
+            if (chosenCount == 0 && session.unsentRounds.isEmpty() && nowNs < session.parkedUntilNs) {
                 return false;
             }
             chooseOffsetUpdates(session);
             session.waiting = false;
-            encode(session);
+            BarrierRounds.encode(session, encode(session));
             session.connection.send(writer.buffer(), 0, writer.length(), slices, sliceCount);
             sliceCount = 0;
             session.connection.flush();
@@ -436,7 +436,7 @@ public final class FetchService {
         ServedPartition partition = entry.partition;
         if (partition == null || entry.code != ErrorCode.NONE) {
             entry.session.window.remove(entry);
-        } else if (chosenBytes > 0 && entry.payloadLength > payloadMax(entry.session) - chosenBytes) {
+        } else if (chosenBytes > 0 && entry.payloadLength > entry.session.payloadMax() - chosenBytes) {
             // A read returns at least one batch, which may fit neither the frame nor the follower's buffer.
             slices[--sliceCount].close();
             entry.payloadLength = 0;
@@ -450,10 +450,6 @@ public final class FetchService {
         chosenBytes += entry.payloadLength;
         chosen[chosenCount++] = entry;
         return true;
-    }
-
-    private static long payloadMax(FetchSession session) {
-        return Math.min(REPLY_BYTES_MAX, (long) session.maxBytes + EXCESS_BYTES_MAX);
     }
 
     /** Leases a slice for the entry. Returns false if it has neither data in memory nor an error. */
@@ -529,7 +525,8 @@ public final class FetchService {
         }
     }
 
-    private void encode(FetchSession session) {
+    /** Writes a reply up to its last group. */
+    private FetchReplyEncoder encode(FetchSession session) {
         FetchReplyEncoder reply = writer.fetchReply();
         reply.correlationId(session.correlationId).code(ErrorCode.NONE.code());
         FetchReplyEncoder.PartitionsEncoder group = reply.partitionsCount(chosenCount);
@@ -560,6 +557,7 @@ public final class FetchService {
                 entry.sentDataAt = entry.fetchOffset;
             }
         }
+        return reply;
     }
 
     private void replyError(FetchSession session, ErrorCode code) {
@@ -567,6 +565,7 @@ public final class FetchService {
         FetchReplyEncoder reply = writer.fetchReply();
         reply.correlationId(session.correlationId).code(code.code());
         reply.partitionsCount(0);
+        reply.roundsCount(0);
         session.connection.send(writer.buffer(), 0, writer.length());
         session.connection.flush();
     }
@@ -594,6 +593,7 @@ public final class FetchService {
         session.ready.clear();
         session.offsetUpdates.clear();
         session.throttled.clear();
+        session.unsentRounds.clear();
         session.window.clearCatchUp();
     }
 

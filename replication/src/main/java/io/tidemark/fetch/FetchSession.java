@@ -6,6 +6,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The leader's state for one follower connection: its partitions and parked request. Owned by the progress stage. */
 public final class FetchSession {
+    /** The largest batch that a broker may accept; leaves room in a frame for the reply header. */
+    private static final int REPLY_BYTES_MAX = 15 << 20;
+
+    /** How far a further partition's first batch may exceed the requested size. The follower's buffer allows for it. */
+    private static final int EXCESS_BYTES_MAX = 128 * 1024;
+
     final Connection connection;
     final int broker;
     final long incarnation;
@@ -17,6 +23,9 @@ public final class FetchSession {
     /** Entries whose data waits for the {@link ReplicationThrottle}, oldest first. */
     final ArrayDeque<FetchEntry> throttled = new ArrayDeque<>();
 
+    /** Entries with a barrier round that the follower has not been sent. */
+    final ArrayDeque<FetchEntry> unsentRounds = new ArrayDeque<>();
+
     final ProducerWindow window = new ProducerWindow(this);
 
     /** The schedule in which {@link #throttledUntilNs} was reserved. */
@@ -25,6 +34,9 @@ public final class FetchSession {
     long throttledUntilNs;
     /** Whether the last reply had no room for throttled entries. */
     boolean throttledFirst;
+
+    /** The schema version of the follower's last request. */
+    int schemaVersion;
 
     int nextSequence;
     /** Whether a request is parked. */
@@ -71,6 +83,10 @@ public final class FetchSession {
         // The operator has chosen to slow this replica, so producers do not wait for it.
         window.remove(entry);
         window.clearCatchUp();
+    }
+
+    long payloadMax() {
+        return Math.min(REPLY_BYTES_MAX, (long) maxBytes + EXCESS_BYTES_MAX);
     }
 
     /** Returns when the parked request expires or throttled data may be sent. */

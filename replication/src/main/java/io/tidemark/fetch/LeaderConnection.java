@@ -72,6 +72,7 @@ final class LeaderConnection implements ConnectionHandler {
     /** Forgotten partitions whose logs failed. They keep the connection open until the leader has replied. */
     private final Set<PartitionId> failedLogs = new HashSet<>();
 
+    private final RoundConfirmations confirmations = new RoundConfirmations();
     private final Consumer<FollowedPartition> reportIfCleaned = this::reportIfCleaned;
     private long nextCleanedCheckNs = Long.MIN_VALUE;
 
@@ -346,6 +347,7 @@ final class LeaderConnection implements ConnectionHandler {
     private void startSession() {
         nextSequence = 0;
         replied = true;
+        confirmations.clear();
         forgotten.clear();
         forgotten.addAll(failedLogs);
         partitions.forEach(this::enqueue);
@@ -382,6 +384,7 @@ final class LeaderConnection implements ConnectionHandler {
             failedLogs.clear();
         }
         onPartitions(reply, frame);
+        confirmations.onReply(reply, partitions);
         long nowNs = fetcher.sink().freshNowNs();
         fetcher.onAppended(nowNs - receivedNs);
         size.onReply(requestedBytes, frame.payloadLength(), nowNs - startNs, nowNs);
@@ -463,11 +466,11 @@ final class LeaderConnection implements ConnectionHandler {
         if (phase != Phase.FETCHING
                 || current == null
                 || self == null
-                || (!replied && queued.isEmpty() && forgotten.isEmpty())) {
+                || (!replied && queued.isEmpty() && forgotten.isEmpty() && confirmations.isEmpty())) {
             return false;
         }
         drainQueue();
-        if (!replied && requested.isEmpty() && forgotten.isEmpty()) {
+        if (!replied && requested.isEmpty() && forgotten.isEmpty() && confirmations.isEmpty()) {
             return false;
         }
         int count = requested.size();
@@ -500,6 +503,7 @@ final class LeaderConnection implements ConnectionHandler {
                     .partition(id.partition())
                     .logFailed((short) (failedLogs.contains(id) ? 1 : 0));
         }
+        confirmations.drainTo(request);
         replied = false;
         dueNs = nowNs + waitMs * MILLISECOND_NS + fetcher.config().replyTimeoutNs();
         requestedAtNs = fetcher.sink().freshNowNs();
@@ -544,6 +548,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
+                .hasReaders((short) 0)
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
     }
 }

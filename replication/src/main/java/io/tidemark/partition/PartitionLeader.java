@@ -229,6 +229,11 @@ public final class PartitionLeader {
                 && (progress == null || progress.acknowledged() == Long.MAX_VALUE);
     }
 
+    /** Returns the state that is being written, or null. Its ISR and the stored one form the maximal ISR. */
+    public @Nullable PartitionState proposal() {
+        return tracker().proposed();
+    }
+
     public boolean isProposalInFlight() {
         return tracker().proposed() != null;
     }

@@ -78,6 +78,7 @@ final class Lane {
     private final CompletionStage completion;
     private final FetchService fetches;
     private final ConsumeService consumes;
+    private final BarrierService barriers;
     private final FollowerFetcher fetcher;
     private final LaneService service;
     private final RequestDispatcher dispatcher;
@@ -106,13 +107,15 @@ final class Lane {
         loads = new LoadScheduler(loaders, ring.waker()::signalAllWhenBlocking, this::nowNs, LOG::warn);
         fetches = new FetchService(served, faults, loads, context.counters().fetchReplies(), context.throttle());
         consumes = new ConsumeService(served, faults, loads, config.limits().parkedConsumesMax());
+        barriers = new BarrierService(
+                served, fetches, context.lease(), config.limits().parkedConsumesMax());
         fetcher = new FollowerFetcher(config.fetch(), transport, new ReplicaEvents(this, context, ring, socketRing));
         append = new AppendStage(partitions, served, context, faults, fullLogs);
         progress = new ProgressStage(partitions, fetches, consumes, fetcher, context, new SyncRequests(sync));
         completion = new CompletionStage(connections, context);
         rejections = new Rejections(completion, consumes);
         service = context.service().create(context, this::nowNs);
-        dispatcher = new RequestDispatcher(this, context, partitions, fetches, service);
+        dispatcher = new RequestDispatcher(this, context, partitions, fetches, barriers, service);
         nextHourNs = nowNs() + HOUR_NS;
     }
 
@@ -431,7 +434,9 @@ final class Lane {
             if (fenceCause == null && !restart.isResetDue()) {
                 try {
                     service.beforeProgress();
+                    barriers.startRounds();
                     progress.onBatchEnd(nowNs());
+                    barriers.complete(nowNs());
                     service.afterProgress();
                     completion.onBatchEnd(progress.advanced(), nowNs());
                     fetcher.onBatchEnd(nowNs());
@@ -572,36 +577,26 @@ final class Lane {
 
     private void failEverything(ErrorCode code) {
         faults.clear();
-        guard(() -> completion.failAll(code));
-        guard(() -> consumes.failAll(code));
-        guard(() -> loads.abortAll(code));
-        guard(service::close);
-        guard(fetches::closeAll);
-        guard(fetcher::onFence);
-    }
-
-    /** State may be inconsistent after a failure, so one failing step must not prevent the others. */
-    private void guard(Runnable step) {
-        try {
-            step.run();
-        } catch (RuntimeException | Error e) {
-            LOG.warn(
-                    "Cleanup failed while stopping lane {} of broker {}",
-                    context.config().lane(),
-                    context.config().brokerId(),
-                    e);
-        }
+        LaneCleanup.run(
+                context.config(),
+                () -> completion.failAll(code),
+                () -> consumes.failAll(code),
+                () -> barriers.failAll(code),
+                () -> loads.abortAll(code),
+                service::close,
+                fetches::closeAll,
+                fetcher::onFence);
     }
 
     /** Fails pending requests with BROKER_CLOSING and closes the transport. */
     void close() {
         context.handoff().close(context.config().lane());
         if (fenceCause == null && !restart.isResetDue()) {
-            guard(append::onClose);
+            LaneCleanup.run(context.config(), append::onClose);
         }
         failEverything(ErrorCode.BROKER_CLOSING);
         flushAll();
-        guard(localClients::close);
+        LaneCleanup.run(context.config(), localClients::close);
         transport.close();
     }
 }

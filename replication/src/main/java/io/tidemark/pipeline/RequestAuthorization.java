@@ -13,6 +13,7 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.BarrierRequestDecoder;
 import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
@@ -80,6 +81,7 @@ final class RequestAuthorization {
                         topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
             }
             case OffsetsRequestDecoder.TEMPLATE_ID -> admitOffsets(reader.offsetsRequest(buffer, index, length));
+            case BarrierRequestDecoder.TEMPLATE_ID -> admitBarrier(reader.barrierRequest(buffer, index, length));
             case DeleteRecordsRequestDecoder.TEMPLATE_ID ->
                 admitDeleteRecords(reader.deleteRecordsRequest(buffer, index, length));
             case AdminRequestDecoder.TEMPLATE_ID -> admitAdmin(reader.adminRequest(buffer, index, length));
@@ -147,6 +149,19 @@ final class RequestAuthorization {
                     .foundOffset(-1)
                     .foundTimestamp(-1)
                     .foundEpoch(-1);
+            send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitBarrier(BarrierRequestDecoder request) {
+        String denial = checkTopic(Right.READ, topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+        if (denial != null) {
+            writer.barrierReply()
+                    .correlationId(request.correlationId())
+                    .code(DENIED)
+                    .endOffset(-1)
+                    .message(denial);
             send();
         }
         return denial == null;

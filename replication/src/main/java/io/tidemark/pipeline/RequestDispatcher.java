@@ -21,6 +21,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.BarrierRequestDecoder;
 import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
 import io.tidemark.wire.sbe.DeleteRecordsRequestDecoder;
@@ -53,6 +54,7 @@ final class RequestDispatcher {
     private final LaneContext context;
     private final PartitionMap<LanePartition> partitions;
     private final FetchService fetches;
+    private final BarrierService barriers;
     private final LaneService service;
     private final Authentication authentication;
 
@@ -67,11 +69,13 @@ final class RequestDispatcher {
             LaneContext context,
             PartitionMap<LanePartition> partitions,
             FetchService fetches,
+            BarrierService barriers,
             LaneService service) {
         this.lane = lane;
         this.context = context;
         this.partitions = partitions;
         this.fetches = fetches;
+        this.barriers = barriers;
         this.service = service;
         this.authentication = new Authentication(context.security());
     }
@@ -124,6 +128,7 @@ final class RequestDispatcher {
             case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame, event);
             case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
             case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
+            case BarrierRequestDecoder.TEMPLATE_ID -> onBarrier(source, frame);
             case MetadataRequestDecoder.TEMPLATE_ID -> onMetadata(source, frame);
             case AdminRequestDecoder.TEMPLATE_ID -> onAdmin(source, frame);
             case InitProducerIdRequestDecoder.TEMPLATE_ID, DescribeBrokerRequestDecoder.TEMPLATE_ID ->
@@ -369,6 +374,16 @@ final class RequestDispatcher {
         event.correlationId = request.correlationId();
         event.partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.leaderEpoch = request.leaderEpoch();
+    }
+
+    private void onBarrier(InboundConnection source, Frame frame) {
+        BarrierRequestDecoder request =
+                reader.barrierRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        if (lane.fenceCause() == null) {
+            barriers.onRequest(source, request, lane.nowNs());
+        } else {
+            barriers.reject(source, request.correlationId(), ErrorCode.INTERNAL, "");
+        }
     }
 
     /** A forwarded command needs the rights of its client. A restricted sender has only its own, checked earlier. */

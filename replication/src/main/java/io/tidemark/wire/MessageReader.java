@@ -2,6 +2,8 @@ package io.tidemark.wire;
 
 import io.tidemark.wire.sbe.AdminReplyDecoder;
 import io.tidemark.wire.sbe.AdminRequestDecoder;
+import io.tidemark.wire.sbe.BarrierReplyDecoder;
+import io.tidemark.wire.sbe.BarrierRequestDecoder;
 import io.tidemark.wire.sbe.ConditionalProduceRequestDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeRequestDecoder;
@@ -69,6 +71,8 @@ public final class MessageReader {
     private final ConditionalProduceRequestDecoder conditionalProduceRequest = new ConditionalProduceRequestDecoder();
     private final WitnessRequestDecoder witnessRequest = new WitnessRequestDecoder();
     private final WitnessReplyDecoder witnessReply = new WitnessReplyDecoder();
+    private final BarrierReplyDecoder barrierReply = new BarrierReplyDecoder();
+    private final BarrierRequestDecoder barrierRequest = new BarrierRequestDecoder();
     private final LoginRequestDecoder loginRequest = new LoginRequestDecoder();
     private final LoginReplyDecoder loginReply = new LoginReplyDecoder();
 
@@ -215,5 +219,15 @@ public final class MessageReader {
     public LoginRequestDecoder loginRequest(DirectBuffer buffer, int index, int length) {
         MessageShape.check(LoginRequestDecoder.TEMPLATE_ID, buffer, index, length);
         return loginRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public BarrierReplyDecoder barrierReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(BarrierReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return barrierReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public BarrierRequestDecoder barrierRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(BarrierRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return barrierRequest.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

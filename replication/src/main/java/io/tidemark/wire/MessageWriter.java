@@ -2,6 +2,8 @@ package io.tidemark.wire;
 
 import io.tidemark.wire.sbe.AdminReplyEncoder;
 import io.tidemark.wire.sbe.AdminRequestEncoder;
+import io.tidemark.wire.sbe.BarrierReplyEncoder;
+import io.tidemark.wire.sbe.BarrierRequestEncoder;
 import io.tidemark.wire.sbe.ConditionalProduceRequestEncoder;
 import io.tidemark.wire.sbe.ConsumeReplyEncoder;
 import io.tidemark.wire.sbe.ConsumeRequestEncoder;
@@ -71,6 +73,8 @@ public final class MessageWriter {
     private final ConditionalProduceRequestEncoder conditionalProduceRequest = new ConditionalProduceRequestEncoder();
     private final WitnessRequestEncoder witnessRequest = new WitnessRequestEncoder();
     private final WitnessReplyEncoder witnessReply = new WitnessReplyEncoder();
+    private final BarrierReplyEncoder barrierReply = new BarrierReplyEncoder();
+    private final BarrierRequestEncoder barrierRequest = new BarrierRequestEncoder();
     private final LoginRequestEncoder loginRequest = new LoginRequestEncoder();
     private final LoginReplyEncoder loginReply = new LoginReplyEncoder();
     private MessageEncoderFlyweight current = hello;
@@ -237,5 +241,15 @@ public final class MessageWriter {
     public LoginRequestEncoder loginRequest() {
         current = loginRequest;
         return loginRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public BarrierReplyEncoder barrierReply() {
+        current = barrierReply;
+        return barrierReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public BarrierRequestEncoder barrierRequest() {
+        current = barrierRequest;
+        return barrierRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

@@ -35,7 +35,7 @@ public final class Schema {
         message(0, shape("ProduceRequest", 37));
         message(0, shape("ProduceReply", 26).data("message"));
         fetchMessages();
-        message(0, shape("ConsumeRequest", 52));
+        message(0, shape("ConsumeRequest", 52).since(2).fields(1));
         message(0, shape("ConsumeReply", 42).data("message"));
         message(0, shape("MetadataRequest", 8).group(shape("topics", 0).data("name")));
         message(
@@ -78,6 +78,8 @@ public final class Schema {
         message(0, shape("WitnessRequest", 20));
         message(0, shape("WitnessReply", 21).since(2).group(shape("unheard", 12)));
         addMessagesOfVersion1();
+        message(2, shape("BarrierRequest", 28));
+        message(2, shape("BarrierReply", 18).data("message"));
     }
 
     private void addMessagesOfVersion1() {
@@ -122,11 +124,20 @@ public final class Schema {
         message(
                 0,
                 shape("FetchRequest", 32)
-                        .group(shape("partitions", 44).since(1).fields(9))
-                        .group(shape("forgotten", 20).since(1).fields(1)));
+                        .group(shape("partitions", 44)
+                                .since(1)
+                                .fields(9)
+                                .since(2)
+                                .fields(1))
+                        .group(shape("forgotten", 20).since(1).fields(1))
+                        .since(2)
+                        .group(shape("confirmed", 28)));
         message(
                 0,
-                shape("FetchReply", 10).group(shape("partitions", 58).since(1).fields(8)));
+                shape("FetchReply", 10)
+                        .group(shape("partitions", 58).since(1).fields(8))
+                        .since(2)
+                        .group(shape("rounds", 32)));
     }
 
     private Layout shape(String name, int blockLength) {

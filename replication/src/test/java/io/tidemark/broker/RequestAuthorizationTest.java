@@ -29,6 +29,7 @@ import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,7 +54,7 @@ class RequestAuthorizationTest {
             Set.of("Hello", "LoginRequest", "FetchRequest", "UpdateStatesRequest", "WitnessRequest");
     private static final Map<String, List<String>> NEEDS = Map.of(
             "WRITE TOPIC", List.of("ProduceRequest", "ConditionalProduceRequest"),
-            "READ TOPIC", List.of("ConsumeRequest"),
+            "READ TOPIC", List.of("ConsumeRequest", "BarrierRequest"),
             "DESCRIBE TOPIC", List.of("OffsetsRequest"),
             "ADMIN TOPIC",
                     List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC"),
@@ -198,6 +199,13 @@ class RequestAuthorizationTest {
                 .forEach(request -> new MessageHeaderEncoder()
                         .wrap(new UnsafeBuffer(request.header()), 0)
                         .version(0));
+        // Version 0 lacks the last field.
+        byte[] consume = requests.get("ConsumeRequest").header();
+        new MessageHeaderEncoder()
+                .wrap(new UnsafeBuffer(consume), 0)
+                .blockLength(ConsumeRequestEncoder.BLOCK_LENGTH - 1);
+        requests.put(
+                "ConsumeRequest", new Sample(Role.CLIENT, Arrays.copyOf(consume, consume.length - 1), new byte[0]));
         try (SampleConnection client = new SampleConnection(broker, identity(""))) {
             client.ask(requests.get("Hello"));
             for (String name : List.of("ProduceRequest", "ConsumeRequest", "DELETE_TOPIC")) {

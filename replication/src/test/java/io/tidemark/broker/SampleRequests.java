@@ -92,6 +92,12 @@ final class SampleRequests {
                 .partition(0)
                 .beforeOffset(0);
         all.add(written(Role.CLIENT));
+        writer.barrierRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0);
+        all.add(written(Role.CLIENT));
         writer.loginRequest().correlationId(1).mechanism("SCRAM-SHA-256").putToken(new byte[8], 0, 8);
         all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
@@ -156,6 +162,12 @@ final class SampleRequests {
                 .flushedOffset(0)
                 .lastFetchedEpoch(0);
         request.forgottenCount(1).next().topicIdHigh(high).topicIdLow(low).partition(1);
+        request.confirmedCount(1)
+                .next()
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .round(1);
         return written(Role.FOLLOWER);
     }
 

@@ -222,8 +222,10 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
                 .flushedOffset(0)
                 .diskFull((short) 0)
                 .cleanedOffset(0)
+                .hasReaders((short) 0)
                 .lastFetchedEpoch(follower.position == 0 ? -1 : epoch);
         request.forgottenCount(0);
+        request.confirmedCount(0);
         fetches.onRequest(session, reader.fetchRequest(writer.buffer(), 0, writer.length()), follower.position);
         assertEquals(0, fetches.serve(follower.position));
     }

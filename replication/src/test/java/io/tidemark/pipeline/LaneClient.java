@@ -16,6 +16,7 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.sbe.AdminReplyDecoder;
+import io.tidemark.wire.sbe.BarrierReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.MetadataReplyDecoder;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A minimal wire protocol client with one connection. */
 final class LaneClient implements ConnectionHandler {
-    /** The reply to a produce, consume or offsets request. */
+    /** The reply to a produce, consume, offsets or barrier request. */
     record Reply(
             ErrorCode code,
             long first,
@@ -168,6 +169,18 @@ final class LaneClient implements ConnectionHandler {
         return id;
     }
 
+    long barrier(PartitionId pid) {
+        long id = ++correlationId;
+        writer.barrierRequest()
+                .correlationId(id)
+                .topicIdHigh(pid.topicId().getMostSignificantBits())
+                .topicIdLow(pid.topicId().getLeastSignificantBits())
+                .partition(pid.partition());
+        connection().send(writer.buffer(), 0, writer.length());
+        connection().flush();
+        return id;
+    }
+
     long createTopic(String name) {
         long id = ++correlationId;
         new AdminCommand(AdminOperation.CREATE_TOPIC.code(), 1000, name, Map.of(), List.of()).encode(writer, id);
@@ -249,6 +262,11 @@ final class LaneClient implements ConnectionHandler {
                                 -1,
                                 List.of(),
                                 List.of()));
+            }
+            case BarrierReplyDecoder.TEMPLATE_ID -> {
+                BarrierReplyDecoder reply = reader.barrierReply(frame.buffer(), at, length);
+                ErrorCode code = ErrorCode.of(reply.code());
+                put(reply.correlationId(), new Reply(code, -1, reply.endOffset(), -1, -1, List.of(), List.of()));
             }
             case AdminReplyDecoder.TEMPLATE_ID, MetadataReplyDecoder.TEMPLATE_ID -> {
                 // The kind is all that tests look at.

@@ -101,6 +101,11 @@ public abstract class Call<T> implements ReplyHandler {
         fail(timedOut(lastCode, what + " " + reason + ", lastFailure=" + lastFailure));
     }
 
+    /** Returns the exception for a deadline that passes at this point. */
+    public final TidemarkException timeout(ClusterBinding cluster) {
+        return timedOut(lastCode, what + " timed out: lastFailure=" + lastFailure + cluster.warning());
+    }
+
     /** Creates the timeout exception from the last error. */
     protected TidemarkException timedOut(ErrorCode code, String text) {
         return new TidemarkException(code, text, null);
@@ -112,10 +117,7 @@ public abstract class Call<T> implements ReplyHandler {
             return true;
         }
         if (Deadlines.passed(nowNs, deadlineNs)) {
-            fail(timedOut(
-                    lastCode,
-                    what + " timed out: lastFailure=" + lastFailure
-                            + connections.cluster().warning()));
+            fail(timeout(connections.cluster()));
             return true;
         }
         if (pausing) {

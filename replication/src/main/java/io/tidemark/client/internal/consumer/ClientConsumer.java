@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The application side of a consumer. Not thread-safe, except for {@link #wakeup()} and {@link #close()}. */
+/** The application side of a consumer. Not thread-safe, except for barriers, wakeups and closing. */
 final class ClientConsumer implements Consumer {
     private static final Logger LOG = LoggerFactory.getLogger(ClientConsumer.class);
     private static final long CLOSE_WAIT_SECONDS = 5;
@@ -57,6 +57,7 @@ final class ClientConsumer implements Consumer {
     private final Assignment assignment;
     private final ChunkReader reader;
     private final ConsumerWaits waits;
+    private final ReadBarriers barriers;
     private final @Nullable ConsumerGroup group;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -80,6 +81,7 @@ final class ClientConsumer implements Consumer {
         this.assignment = new Assignment(config, context.agent(), fetcher);
         this.reader = new ChunkReader(config, context.agent(), chunks, assignment, fetcher);
         this.waits = new ConsumerWaits(context, chunks);
+        this.barriers = new ReadBarriers(context);
         this.group = config.groupId() == null
                 ? null
                 : new ConsumerGroup(config, context, assignment, fetcher, chunks, commitMemory);
@@ -270,6 +272,16 @@ final class ClientConsumer implements Consumer {
     @Override
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return lookUp(partitions, name -> OffsetsCall.NO_TIMESTAMP, OffsetsCall.Offsets::end);
+    }
+
+    @Override
+    public Map<TopicPartition, Long> readBarrier(Collection<TopicPartition> partitions) {
+        return barriers.await(partitions);
+    }
+
+    @Override
+    public CompletableFuture<Map<TopicPartition, Long>> readBarrierAsync(Collection<TopicPartition> partitions) {
+        return barriers.start(partitions);
     }
 
     @Override
@@ -517,6 +529,7 @@ final class ClientConsumer implements Consumer {
     /** Returns the number of fetches sent. Client thread only. */
     int tick(long nowNs) {
         final int work = group == null ? fetcher.tick(nowNs) : group.tick(nowNs);
+        barriers.tick(nowNs);
         if (closing && (group == null || group.isIdle())) {
             end(new ClientClosedException("the consumer is closed"));
         }
@@ -539,6 +552,7 @@ final class ClientConsumer implements Consumer {
     /** Stops all work; later calls throw the given exception. Client thread only. */
     void end(TidemarkException reason) {
         chunks.end(reason);
+        barriers.end(reason);
         fetcher.close();
         if (group != null) {
             group.end(reason);

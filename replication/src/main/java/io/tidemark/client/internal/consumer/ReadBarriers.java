@@ -1,0 +1,120 @@
+package io.tidemark.client.internal.consumer;
+
+import io.tidemark.client.BackPressureException;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.log.TopicPartition;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The read barriers of a consumer. They share nothing with its polls, so {@link #start} and {@link #await} are
+ * thread-safe. The rest runs on the client thread.
+ */
+final class ReadBarriers {
+    /** Incomplete barriers, where each partition counts. */
+    static final int WAITING_MAX = 65_536;
+
+    private final ClientAgent.Context context;
+    private final Semaphore room = new Semaphore(WAITING_MAX);
+    private final Map<TopicPartition, PartitionBarriers> waiting = new LinkedHashMap<>();
+    private @Nullable TidemarkException ended;
+
+    ReadBarriers(ClientAgent.Context context) {
+        this.context = context;
+    }
+
+    Map<TopicPartition, Long> await(Collection<TopicPartition> partitions) {
+        final ClientAgent agent = context.agent();
+        agent.checkMayBlock();
+        final CompletableFuture<Map<TopicPartition, Long>> result = start(partitions);
+        agent.yieldUntilDone(result, context.requestTimeoutNs());
+        try {
+            return agent.await(result);
+        } catch (IllegalStateException e) {
+            throw e.getCause() != null && e.getCause().getCause() instanceof IllegalArgumentException cause ? cause : e;
+        }
+    }
+
+    CompletableFuture<Map<TopicPartition, Long>> start(Collection<TopicPartition> partitions) {
+        final Barrier barrier = new Barrier(partitions);
+        if (!room.tryAcquire(barrier.missing)) {
+            return CompletableFuture.failedFuture(new BackPressureException(
+                    "too many read barriers are incomplete: max=" + WAITING_MAX + "; wait for earlier ones"));
+        }
+        try {
+            context.agent().execute(() -> add(barrier));
+        } catch (TidemarkException closed) {
+            room.release(barrier.offsets.size());
+            barrier.result.completeExceptionally(closed);
+        }
+        return barrier.result;
+    }
+
+    private void add(Barrier barrier) {
+        if (ended != null) {
+            room.release(barrier.missing);
+            barrier.result.completeExceptionally(ended);
+        } else if (barrier.missing == 0) {
+            barrier.result.complete(barrier.offsets);
+        } else {
+            for (TopicPartition name : barrier.offsets.keySet()) {
+                waiting.computeIfAbsent(name, key -> new PartitionBarriers(key, context))
+                        .add(barrier);
+            }
+        }
+    }
+
+    void tick(long nowNs) {
+        if (!waiting.isEmpty()) {
+            waiting.values().removeIf(partition -> partition.tick(nowNs));
+        }
+    }
+
+    void end(TidemarkException reason) {
+        ended = reason;
+        waiting.values().forEach(partition -> partition.fail(reason));
+        waiting.clear();
+    }
+
+    /** One call, which waits in each of its partitions. */
+    private final class Barrier implements PartitionBarriers.Waiter {
+        private final CompletableFuture<Map<TopicPartition, Long>> result = new CompletableFuture<>();
+        private final Map<TopicPartition, Long> offsets = new LinkedHashMap<>(2);
+        private final long deadlineNs = Deadlines.after(context.clock().nanoTime(), context.requestTimeoutNs());
+        private int missing;
+
+        Barrier(Collection<TopicPartition> partitions) {
+            List.copyOf(partitions).forEach(name -> offsets.put(name, -1L));
+            missing = offsets.size();
+        }
+
+        @Override
+        public long deadlineNs() {
+            return deadlineNs;
+        }
+
+        @Override
+        public void complete(TopicPartition partition, long endOffset) {
+            room.release();
+            offsets.put(partition, endOffset);
+            if (--missing == 0) {
+                result.complete(offsets);
+                context.agent().clearInterrupt();
+            }
+        }
+
+        @Override
+        public void fail(Throwable cause) {
+            room.release();
+            result.completeExceptionally(cause);
+            context.agent().clearInterrupt();
+        }
+    }
+}
