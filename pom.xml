@@ -27,6 +27,7 @@
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
     <module>extras/junit</module>
+    <module>extras/spring-boot-starter</module>
     <!-- Programs. The command line contains the simulator. -->
     <module>testing/sim</module>
     <module>testing/sim-tests</module>

@@ -28,10 +28,12 @@ module tidemark.replication {
     exports io.tidemark.partition to io.tidemark.kafka;
     exports io.tidemark.pipeline to io.tidemark.kafka;
     exports io.tidemark.security.internal to io.tidemark.kafka;
-    exports io.tidemark.text to io.tidemark.kafka;
     exports io.tidemark.transport to io.tidemark.kafka;
     exports io.tidemark.transport.local to io.tidemark.kafka;
     exports io.tidemark.wire.sbe to io.tidemark.kafka;
+
+    // For the Kafka listener and the Spring Boot starter.
+    exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring;
 
     uses io.tidemark.broker.internal.ProtocolListenerProvider;
 }

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The immutable configuration of a {@link Client}. Create one with {@link #builder()}.
@@ -117,6 +119,15 @@ public record ClientConfig(
         final ClientConfig config = builder.build(source.problems());
         source.warnOfUnread();
         return config;
+    }
+
+    /** Returns the sorted properties keys that {@link #from} reads. */
+    public static Set<String> keys() {
+        final Set<String> keys = new TreeSet<>(SecurityConfig.KEYS);
+        keys.addAll(List.of(
+                "socket.connection.setup.timeout.ms", "request.timeout.ms", "fetch.max.bytes", "idle.yield.us"));
+        CoordinationSecurity.SETTINGS.forEach(name -> keys.add("coordination." + name));
+        return keys;
     }
 
     /** Builds the configuration. Not thread-safe. */

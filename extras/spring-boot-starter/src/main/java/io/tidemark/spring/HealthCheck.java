@@ -1,0 +1,85 @@
+package io.tidemark.spring;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerState;
+import io.tidemark.client.Client;
+import io.tidemark.client.ClusterDescription;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+
+/** The health of the broker or, without one, of the client's cluster. Uses no class of Actuator. Thread-safe. */
+final class HealthCheck {
+    private static final long REPLY_WAIT_MS = 2000;
+
+    /** A status code of Actuator, and its details. */
+    record Result(String status, Map<String, Object> details) {}
+
+    private final Client client;
+    private @Nullable CompletableFuture<ClusterDescription> request;
+
+    private HealthCheck(Client client) {
+        this.client = client;
+    }
+
+    static Supplier<Result> of(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
+        Broker broker = brokers.getIfUnique();
+        if (broker != null) {
+            return () -> ofBroker(broker.brokerId(), broker.state());
+        }
+        Client client = clients.getIfUnique();
+        if (client != null) {
+            return new HealthCheck(client)::ofCluster;
+        }
+        return () -> new Result("UNKNOWN", Map.of("reason", "there is no single or primary Broker or Client bean"));
+    }
+
+    static Result ofBroker(int brokerId, BrokerState state) {
+        String status = switch (state.status()) {
+            case RUNNING -> "UP";
+            case STARTING, FENCED -> "OUT_OF_SERVICE";
+            case FAILED, CLOSED -> "DOWN";
+        };
+        return new Result(
+                status, Map.of("brokerId", brokerId, "state", state.status().name(), "reason", state.reason()));
+    }
+
+    private Result ofCluster() {
+        String reason;
+        try {
+            ClusterDescription cluster = request().get(REPLY_WAIT_MS, TimeUnit.MILLISECONDS);
+            return new Result(
+                    "UP",
+                    Map.of(
+                            "clusterId",
+                            cluster.clusterId(),
+                            "brokers",
+                            cluster.brokers().size()));
+        } catch (TimeoutException e) {
+            reason = "no broker has replied: waitedMs=" + REPLY_WAIT_MS;
+        } catch (ExecutionException e) {
+            reason = String.valueOf(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            reason = "the check was interrupted";
+        }
+        return new Result("DOWN", Map.of("reason", reason));
+    }
+
+    /** Checks share the request in flight, whose thread ends at the request timeout or when the client closes. */
+    private synchronized CompletableFuture<ClusterDescription> request() {
+        if (request == null || request.isDone()) {
+            request = CompletableFuture.supplyAsync(() -> client.admin().describeCluster(), task -> {
+                Thread thread = new Thread(task, "tidemark-health");
+                thread.setDaemon(true);
+                thread.start();
+            });
+        }
+        return request;
+    }
+}

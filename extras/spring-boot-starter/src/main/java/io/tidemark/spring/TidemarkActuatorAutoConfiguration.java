@@ -1,0 +1,87 @@
+package io.tidemark.spring;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.client.Client;
+import io.tidemark.micrometer.TidemarkMetrics;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+
+/** Adds a health indicator and meters if the application has Actuator and Micrometer. */
+@AutoConfiguration(after = TidemarkAutoConfiguration.class)
+@Conditional(Conditions.Enabled.class)
+public final class TidemarkActuatorAutoConfiguration {
+    private static final String HEALTH_ENABLED =
+            "${management.health.tidemark.enabled:${management.health.defaults.enabled:true}}";
+
+    TidemarkActuatorAutoConfiguration() {}
+
+    /** Health for Spring Boot 3. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
+    @ConditionalOnExpression(HEALTH_ENABLED)
+    static class Boot3Health {
+        @Bean
+        @ConditionalOnBean(Client.class)
+        @ConditionalOnMissingBean(name = "tidemarkHealthIndicator")
+        org.springframework.boot.actuate.health.HealthIndicator tidemarkHealthIndicator(
+                ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients);
+            return () -> {
+                HealthCheck.Result result = check.get();
+                return org.springframework.boot.actuate.health.Health.status(result.status())
+                        .withDetails(result.details())
+                        .build();
+            };
+        }
+    }
+
+    /** Health for Spring Boot 4, which has the same types in another package. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
+    @ConditionalOnExpression(HEALTH_ENABLED)
+    static class Boot4Health {
+        @Bean
+        @ConditionalOnBean(Client.class)
+        @ConditionalOnMissingBean(name = "tidemarkHealthIndicator")
+        HealthIndicator tidemarkHealthIndicator(ObjectProvider<Broker> brokers, ObjectProvider<Client> clients) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients);
+            return () -> {
+                HealthCheck.Result result = check.get();
+                return Health.status(result.status())
+                        .withDetails(result.details())
+                        .build();
+            };
+        }
+    }
+
+    /** Actuator binds these beans to its registries. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(
+            name = {"io.micrometer.core.instrument.MeterRegistry", "io.tidemark.micrometer.TidemarkMetrics"})
+    static class Meters {
+        @Bean
+        @ConditionalOnSingleCandidate(Broker.class)
+        @ConditionalOnMissingBean(name = "tidemarkBrokerMetrics")
+        TidemarkMetrics tidemarkBrokerMetrics(Broker broker) {
+            return TidemarkMetrics.of(broker);
+        }
+
+        @Bean
+        @ConditionalOnSingleCandidate(Client.class)
+        @ConditionalOnMissingBean(name = "tidemarkClientMetrics")
+        TidemarkMetrics tidemarkClientMetrics(Client client) {
+            return TidemarkMetrics.of(client, "default");
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package io.tidemark.spring;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.ThreadingMode;
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
+import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Creates a {@link Broker} and a {@link Client} from the {@code tidemark.*} properties.
+ *
+ * <p>The broker runs from the creation of its bean until its destruction, and is not a {@code Lifecycle}. Spring stops
+ * every lifecycle, such as a web server or a listener container, before it destroys any bean. It then destroys beans in
+ * the reverse order of their creation, so the broker is created first.
+ */
+@AutoConfiguration
+@Conditional(Conditions.Enabled.class)
+public final class TidemarkAutoConfiguration {
+    TidemarkAutoConfiguration() {}
+
+    @Bean
+    @Lazy(false)
+    TidemarkProperties tidemarkProperties(ConfigurableEnvironment environment) {
+        return new TidemarkProperties(environment).checked();
+    }
+
+    @Bean
+    @Conditional(Conditions.BrokerConfigured.class)
+    @ConditionalOnMissingBean({BrokerConfig.class, Broker.class})
+    BrokerConfig tidemarkBrokerConfig(TidemarkProperties properties) {
+        return properties.brokerConfig();
+    }
+
+    @Bean
+    @Lazy(false)
+    @Conditional(Conditions.BrokerAllowed.class)
+    @ConditionalOnBean(BrokerConfig.class)
+    @ConditionalOnMissingBean
+    Broker tidemarkBroker(BrokerConfig config, TidemarkProperties properties) {
+        if (!properties.allowsBroker()) {
+            throw builtOtherwise("with");
+        }
+        if (config.threading() == ThreadingMode.INVOKER) {
+            throw new IllegalArgumentException("the starter does not call Broker.invoke: threading=INVOKER;"
+                    + " use DEDICATED, or define the Broker bean and invoke it");
+        }
+        return Broker.start(config);
+    }
+
+    @Bean
+    @Conditional(Conditions.ClientConfigured.class)
+    @ConditionalOnMissingBean
+    Client tidemarkClient(
+            TidemarkProperties properties, ObjectProvider<ClientConfig> configs, ObjectProvider<Broker> brokers) {
+        ClientConfig config = configs.getIfAvailable(properties::clientConfig);
+        // Also starts the broker for a client that has bootstrap servers, which may include it.
+        Broker broker = brokers.getIfUnique();
+        String target = properties.bootstrapServers().orElse(null);
+        if (target != null) {
+            return Client.connect(target, config);
+        }
+        if (broker == null) {
+            throw new InvalidPropertiesException(
+                    "the client needs tidemark.client.bootstrap-servers, or exactly one broker in this application");
+        }
+        return broker.client(config);
+    }
+
+    @Bean
+    @ConditionalOnBean(Broker.class)
+    static BeanFactoryPostProcessor tidemarkKafkaAddress(ConfigurableEnvironment environment) {
+        return beans -> environment.getPropertySources().addLast(new KafkaAddressSource(beans, environment));
+    }
+
+    /** An ahead-of-time build fixes the set of beans, so it cannot follow properties that appear only at run time. */
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean(Broker.class)
+    SmartInitializingSingleton tidemarkMissingBrokerCheck(
+            TidemarkProperties properties, ObjectProvider<Broker> brokers) {
+        return () -> {
+            if (properties.asksForBroker() && brokers.stream().findAny().isEmpty()) {
+                throw builtOtherwise("without");
+            }
+        };
+    }
+
+    private static InvalidPropertiesException builtOtherwise(String preposition) {
+        return new InvalidPropertiesException("the beans were chosen " + preposition
+                + " a broker, as in an ahead-of-time build, and the properties differ;"
+                + " set tidemark.broker-enabled to the same value when building and running");
+    }
+
+    /** Spring Boot 3.4 and newer can create a bean before all others. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(BeanFactoryInitializer.class)
+    static class BrokerFirst {
+        @Bean
+        BeanFactoryInitializer<ListableBeanFactory> tidemarkBrokerFirst() {
+            return beans -> beans.getBeansOfType(Broker.class, false, false);
+        }
+    }
+}

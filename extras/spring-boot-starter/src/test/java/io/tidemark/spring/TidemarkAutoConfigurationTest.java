@@ -1,0 +1,232 @@
+package io.tidemark.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.broker.BrokerState;
+import io.tidemark.broker.ThreadingMode;
+import io.tidemark.client.Client;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+
+final class TidemarkAutoConfigurationTest {
+    private static final String KAFKA = "spring.kafka.bootstrap-servers";
+
+    private final ApplicationContextRunner runner = new ApplicationContextRunner()
+            .withConfiguration(
+                    AutoConfigurations.of(TidemarkAutoConfiguration.class, TidemarkActuatorAutoConfiguration.class));
+
+    @TempDir
+    Path directory;
+
+    private ApplicationContextRunner withBroker() {
+        return runner.withPropertyValues(
+                "tidemark.broker-id=7", "tidemark.data-directory=" + directory, "tidemark.coordination=local:");
+    }
+
+    private BrokerConfig.Builder config() {
+        return BrokerConfig.builder().brokerId(3).dataDirectory(directory).coordination("local:");
+    }
+
+    @Test
+    void shouldCreateNothingWithoutPropertiesOrWhenDisabled() {
+        for (var empty : List.of(
+                runner,
+                withBroker().withPropertyValues("tidemark.enabled=false"),
+                withBroker().withPropertyValues("tidemark.broker-enabled=false"))) {
+            empty.run(context -> {
+                assertEquals(Map.of(), context.getBeansOfType(Broker.class));
+                assertEquals(Map.of(), context.getBeansOfType(Client.class));
+                assertEquals(Map.of(), context.getBeansOfType(HealthIndicator.class));
+            });
+        }
+        assertEquals(0, directory.toFile().list().length);
+    }
+
+    @Test
+    void shouldExplainAFailedStart() {
+        runner.withPropertyValues("tidemark.coordination=local:")
+                .run(context -> assertFailure(context, "dataDirectory is set by data.directory"));
+        runner.withPropertyValues("tidemark.data-dir=data").run(context -> assertFailure(context, "unknown key"));
+        runner.withPropertyValues("tidemark.client.request-timeout-ms=5")
+                .run(context -> assertFailure(context, "needs tidemark.client.bootstrap-servers"));
+        runner.withBean(
+                        BrokerConfig.class,
+                        () -> config().threading(ThreadingMode.INVOKER).build())
+                .run(context ->
+                        assertTrue(context.getStartupFailure().getMessage().contains("does not call Broker.invoke")));
+    }
+
+    /** As in an ahead-of-time build, the conditions see other properties than the beans do. */
+    @Test
+    void shouldFailIfABrokerIsConfiguredAfterTheBeansWereChosen() {
+        runner.withInitializer(context -> context.addBeanFactoryPostProcessor(beans -> context.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new MapPropertySource("late", Map.of("tidemark.broker-id", "1")))))
+                .run(context -> assertFailure(context, "set tidemark.broker-enabled"));
+    }
+
+    @Test
+    void shouldServeHealthMetersAndKafkaAndKeepRecordsAcrossARestart() {
+        withBroker().withPropertyValues("tidemark.kafka-port=0").run(context -> {
+            Client client = context.getBean(Client.class);
+            client.admin().createTopic("orders", 1, 1);
+            client.producer().send("orders", null, "pears".getBytes(UTF_8)).join();
+            MeterRegistry registry = new SimpleMeterRegistry();
+            context.getBeansOfType(MeterBinder.class).values().forEach(binder -> binder.bindTo(registry));
+
+            assertEquals(
+                    1,
+                    registry.get("tidemark.broker.running")
+                            .tag("broker", "7")
+                            .gauge()
+                            .value());
+            assertTrue(registry.getMeters().stream()
+                    .anyMatch(meter -> "default".equals(meter.getId().getTag("client"))));
+            assertEquals(
+                    context.getBean(Broker.class).kafkaAddress().orElseThrow(),
+                    Binder.get(context.getEnvironment())
+                            .bind(KAFKA, String[].class)
+                            .get()[0]);
+            // A test framework stops and restarts the contexts in its cache.
+            context.stop();
+            context.start();
+            assertEquals("UP", health(context));
+            withBroker().run(second -> assertFailure(second, directory.toString()));
+        });
+        withBroker().run(context -> {
+            var consumer = context.getBean(Client.class).consumer();
+            consumer.assign("orders");
+            consumer.seekToBeginning();
+
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).size());
+            assertNull(context.getEnvironment().getProperty(KAFKA));
+            context.getBean(Broker.class).close();
+            assertEquals("DOWN", health(context));
+        });
+    }
+
+    @Test
+    void shouldOutliveABeanThatDoesNotInjectItAndKeepTheUsersKafkaAddress() {
+        List<Broker> brokers = new ArrayList<>();
+        List<String> events = new ArrayList<>();
+        class Unrelated implements InitializingBean, DisposableBean {
+            @Override
+            public void afterPropertiesSet() {
+                events.add("created with data=" + (directory.toFile().list().length > 0));
+            }
+
+            @Override
+            public void destroy() {
+                events.add("destroyed while " + brokers.get(0).state().status());
+            }
+        }
+
+        withBroker()
+                .withPropertyValues("tidemark.kafka-port=0", "spring.kafka.bootstrapServers[0]=127.0.0.1:1")
+                .withBean(Unrelated.class, Unrelated::new)
+                .run(context -> {
+                    brokers.add(context.getBean(Broker.class));
+                    assertEquals(
+                            "127.0.0.1:1",
+                            Binder.get(context.getEnvironment())
+                                    .bind(KAFKA, String[].class)
+                                    .get()[0]);
+                });
+
+        assertEquals(List.of("created with data=true", "destroyed while RUNNING"), events);
+        assertEquals(BrokerState.Status.CLOSED, brokers.get(0).state().status());
+    }
+
+    @Test
+    void shouldStartAConfigBeansBrokerDespiteLazyInitializationAndMissingLibraries() {
+        runner.withClassLoader(new FilteredClassLoader(
+                        "io.micrometer",
+                        "org.springframework.boot.actuate",
+                        "org.springframework.boot.health",
+                        "org.springframework.beans.factory.BeanFactoryInitializer"))
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+                .withBean(BrokerConfig.class, () -> config().build())
+                .run(context -> {
+                    assertTrue(context.getBeanFactory().containsSingleton("tidemarkBroker"));
+                    assertEquals(3, context.getBean(Broker.class).brokerId());
+                    assertFalse(context.containsBean("tidemarkHealthIndicator"));
+                    assertFalse(context.containsBean("tidemarkBrokerMetrics"));
+                });
+    }
+
+    @Test
+    void shouldUseTheApplicationsBeansAndWatchARemoteCluster() {
+        try (Broker broker = Broker.start(config().build());
+                Client own = broker.client()) {
+            withBroker()
+                    .withPropertyValues("management.health.defaults.enabled=false")
+                    .withBean(Broker.class, () -> broker, bean -> bean.setDestroyMethodName(""))
+                    .withBean(Client.class, () -> own, bean -> bean.setDestroyMethodName(""))
+                    .run(context -> {
+                        assertSame(broker, context.getBean(Broker.class));
+                        assertSame(own, context.getBean(Client.class));
+                        assertFalse(context.containsBean("tidemarkHealthIndicator"));
+                    });
+            runner.withPropertyValues("tidemark.client.bootstrap-servers=" + broker.address())
+                    .run(context -> {
+                        assertEquals(Map.of(), context.getBeansOfType(Broker.class));
+                        assertEquals("UP", health(context));
+                        broker.abort();
+                        assertEquals("DOWN", health(context));
+                    });
+        }
+    }
+
+    @Test
+    void shouldTakeAFencedBrokerOutOfService() {
+        var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
+
+        assertEquals("OUT_OF_SERVICE", HealthCheck.ofBroker(1, fenced).status());
+    }
+
+    /** Both versions of Actuator are on the class path, and either may supply the bean. */
+    private static String health(ApplicationContext context) {
+        Object indicator = context.getBean("tidemarkHealthIndicator");
+        return indicator instanceof HealthIndicator boot3
+                ? boot3.health().getStatus().getCode()
+                : ((org.springframework.boot.health.contributor.HealthIndicator) indicator)
+                        .health()
+                        .getStatus()
+                        .getCode();
+    }
+
+    private static void assertFailure(AssertableApplicationContext context, String text) {
+        var analysis = new StartFailureAnalyzer().analyze(context.getStartupFailure());
+        assertNotNull(analysis, () -> String.valueOf(context.getStartupFailure()));
+        assertTrue(analysis.getDescription().contains(text), analysis::getDescription);
+    }
+}
