@@ -16,12 +16,20 @@ record BrokersListener(
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
         view.registrations().keySet().stream()
-                .filter(broker -> !registered.containsKey(broker))
+                .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))
                 .forEach(plane::peerFailed);
         view.brokers(registered);
         log.changes().brokersChanged();
         lanes.sendBrokers(view);
         controller.brokersChanged(plane.nowNs());
+    }
+
+    /** False if the broker was replaced before its registration ended, or is this one. */
+    private boolean needsFailover(int broker) {
+        return broker != plane.brokerId()
+                && view.states().stream()
+                        .flatMap(partition -> partition.state().isr().stream())
+                        .anyMatch(member -> member.broker() == broker);
     }
 
     @Override

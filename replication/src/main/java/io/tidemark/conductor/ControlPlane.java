@@ -210,6 +210,10 @@ final class ControlPlane implements ControlledShutdown.Host, AutoCloseable {
         return nowNs;
     }
 
+    int brokerId() {
+        return state.context().identity().brokerId();
+    }
+
     BrokerSession session() {
         return session;
     }
