@@ -27,6 +27,7 @@
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
     <module>extras/junit</module>
+    <module>extras/statemachine</module>
     <module>extras/spring-boot-starter</module>
     <!-- Programs. The command line contains the simulator. -->
     <module>testing/sim</module>
@@ -156,6 +157,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-statemachine</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,0 +1,185 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.RecordView;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.WakeupException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.statemachine.core.Lease;
+import io.tidemark.statemachine.core.Limits;
+import io.tidemark.statemachine.core.Outcome;
+import io.tidemark.statemachine.core.Replica;
+import io.tidemark.statemachine.core.SnapshotTask;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The apply thread: creates the topics, catches up, and then applies records and runs queries until the host ends. */
+final class Applier implements Runnable, Replica.Events {
+    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final long RETRY_NS = 50_000_000;
+    private static final long WARNING_INTERVAL_NS = 10_000_000_000L;
+
+    private final Host<?, ?> host;
+    private final HostContext context;
+    private final Settings settings;
+    private final Consumer consumer;
+    private final Replica replica;
+    private @Nullable UUID topicId;
+    private boolean needsSnapshot = true;
+    private long readyOffset;
+    private long nextWarningNs = System.nanoTime() + WARNING_INTERVAL_NS / 5;
+    private long skipped;
+
+    Applier(Host<?, ?> host, Consumer consumer) {
+        this.host = host;
+        this.context = host.context;
+        this.settings = context.settings;
+        this.consumer = consumer;
+        this.replica = new Replica(host.machine, context.id, Limits.STANDARD, this);
+    }
+
+    @Override
+    public void run() {
+        try {
+            while (!host.hasEnded()) {
+                // Left set by the application's code, it would end every wait at once.
+                Thread.interrupted();
+                step();
+            }
+        } catch (HostStoppedException | ClientClosedException e) {
+            host.end(e);
+        } catch (Throwable e) {
+            host.end(stopped(context.nextOffset, e));
+        }
+    }
+
+    private void step() {
+        try {
+            if (needsSnapshot) {
+                catchUp();
+            } else {
+                poll();
+            }
+        } catch (WakeupException e) {
+            if (!needsSnapshot) {
+                host.reads.serve();
+            }
+        } catch (OffsetOutOfRangeException e) {
+            if (!needsSnapshot && e.logStartOffset() <= replica.nextOffset()) {
+                throw e;
+            }
+            needsSnapshot = true;
+        } catch (TidemarkException e) {
+            final boolean deleted = e instanceof UnknownTopicException && !needsSnapshot;
+            if (!e.retriable() || deleted || e instanceof ClientClosedException) {
+                throw e;
+            }
+            awaitRetry(e);
+        }
+    }
+
+    private void awaitRetry(TidemarkException failure) {
+        context.obstacle = "waiting: " + failure.getMessage();
+        if (System.nanoTime() - nextWarningNs >= 0 && !host.hasEnded()) {
+            nextWarningNs = System.nanoTime() + WARNING_INTERVAL_NS;
+            LOG.warn("state machine {} is {}", settings.name(), context.obstacle);
+        }
+        LockSupport.parkNanos(RETRY_NS);
+    }
+
+    private void catchUp() {
+        final TopicPartition commands = settings.commands();
+        if (topicId == null) {
+            Topics.ensure(context.client.admin(), settings.snapshots().topic(), settings);
+            topicId = Topics.ensure(context.client.admin(), commands.topic(), settings)
+                    .topicId();
+        } else if (!topicId.equals(
+                context.client.admin().describeTopic(commands.topic()).topicId())) {
+            throw new IllegalStateException("the topic was recreated: topic=" + commands.topic());
+        }
+        consumer.assign(List.of(commands));
+        if (!context.ready) {
+            readyOffset =
+                    consumer.readBarrier(List.of(commands)).values().iterator().next();
+        }
+        context.obstacle = "restoring a snapshot";
+        try (SnapshotLoader loader = new SnapshotLoader(context, host::checkRunning)) {
+            loader.load(replica);
+        }
+        consumer.seek(commands, replica.nextOffset());
+        context.nextOffset = replica.nextOffset();
+        context.obstacle = "replaying the log";
+        needsSnapshot = false;
+        host.submissions.onRestored(replica);
+    }
+
+    private void poll() {
+        if (!context.ready && replica.nextOffset() >= readyOffset && !replica.isRestoreUnconfirmed()) {
+            context.obstacle = null;
+            host.onReady();
+        }
+        if (consumer.poll(POLL, this::onRecord) > 0 && context.ready && context.obstacle != null) {
+            context.obstacle = null;
+        }
+        host.reads.serve();
+        if (replica.isSnapshotDue(settings.snapshotEvery()) && host.snapshots.isIdle() && host.duties.isLeader()) {
+            var unused = host.snapshots.request();
+        }
+    }
+
+    private void onRecord(RecordView record) {
+        host.checkRunning();
+        try {
+            replica.apply(record.offset(), record.timestamp(), record.value());
+        } catch (Throwable e) {
+            throw stopped(record.offset(), e);
+        }
+        context.nextOffset = replica.nextOffset();
+    }
+
+    private HostStoppedException stopped(long offset, Throwable cause) {
+        return new HostStoppedException(
+                "the state machine stopped: name=" + settings.name() + ", offset=" + offset + ", cause=" + cause,
+                offset,
+                cause,
+                false);
+    }
+
+    @Override
+    public void onOutcome(long sequence, Outcome outcome) {
+        context.nextOffset = replica.nextOffset();
+        host.submissions.onOutcome(sequence, outcome);
+    }
+
+    @Override
+    public void onLease(Lease lease) {
+        host.duties.onLease(lease);
+    }
+
+    @Override
+    public void onSnapshotRequest(long id, Supplier<SnapshotTask> capture) {
+        host.snapshots.onRequest(id, capture);
+    }
+
+    @Override
+    public void onSkipped(long offset) {
+        if (Long.bitCount(++skipped) == 1) {
+            LOG.warn(
+                    "state machine {} skips a record that no host submitted: topic={}, offset={}, skipped={}",
+                    settings.name(),
+                    settings.commands().topic(),
+                    offset,
+                    skipped);
+        }
+    }
+}

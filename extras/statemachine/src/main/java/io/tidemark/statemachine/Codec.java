@@ -1,0 +1,62 @@
+package io.tidemark.statemachine;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+
+/**
+ * Converts commands or results to bytes and back. Must be thread-safe, and must decode what earlier versions of the
+ * application encoded. It is never given null.
+ *
+ * <pre>{@code
+ * Codec<Order> orders = Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Order.class));
+ * }</pre>
+ *
+ * @param <T> the type of values
+ */
+public interface Codec<T> {
+    /** Returns the bytes of a value, in an array that the codec does not change afterwards. */
+    byte[] encode(T value) throws IOException;
+
+    /** Returns the value that {@link #encode} turned into these bytes. Must not change the array. */
+    T decode(byte[] bytes) throws IOException;
+
+    /** Returns a codec made of two functions. */
+    static <T> Codec<T> of(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
+        Objects.requireNonNull(encoder, "encoder");
+        Objects.requireNonNull(decoder, "decoder");
+        return new Codec<>() {
+            @Override
+            public byte[] encode(T value) throws IOException {
+                return encoder.convert(value);
+            }
+
+            @Override
+            public T decode(byte[] bytes) throws IOException {
+                return decoder.convert(bytes);
+            }
+        };
+    }
+
+    /** Returns the codec that copies arrays. */
+    static Codec<byte[]> bytes() {
+        return of(byte[]::clone, byte[]::clone);
+    }
+
+    /** Returns the codec for text in UTF-8. */
+    static Codec<String> utf8() {
+        return of(text -> text.getBytes(StandardCharsets.UTF_8), bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    /**
+     * One direction of a codec.
+     *
+     * @param <A> the type of the input
+     * @param <B> the type of the output
+     */
+    @FunctionalInterface
+    interface Conversion<A, B> {
+        /** Converts a value. */
+        B convert(A value) throws IOException;
+    }
+}

@@ -1,0 +1,131 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.statemachine.core.Election;
+import io.tidemark.statemachine.core.Lease;
+import io.tidemark.statemachine.core.Records;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes part in the election, and calls the machine's leadership methods on a thread of their own. */
+final class Duties<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(Duties.class);
+
+    final Thread thread;
+    private final HostContext host;
+    private final StateMachine<C, R> machine;
+    private final BiFunction<Long, C, CompletableFuture<R>> submitInTerm;
+
+    // Guarded by the monitor.
+    private final Election election;
+    private boolean running;
+    private boolean closed;
+
+    Duties(HostContext host, StateMachine<C, R> machine, BiFunction<Long, C, CompletableFuture<R>> submitInTerm) {
+        this.host = host;
+        this.machine = machine;
+        this.submitInTerm = submitInTerm;
+        this.election = new Election(host.id, host.settings.leaderTimeout().toNanos(), System.nanoTime());
+        this.thread = host.settings.thread("duties", this::run);
+    }
+
+    synchronized void onLease(Lease lease) {
+        election.observe(lease, System.nanoTime());
+        notifyAll();
+    }
+
+    /** Claims or renews the lease when that is due, and wakes the thread if its term has run out. */
+    void tick() {
+        final byte[] record;
+        synchronized (this) {
+            record = closed ? null : election.poll(System.nanoTime(), host.ready && !running);
+            if (running && !isLeader()) {
+                notifyAll();
+            }
+        }
+        if (record != null) {
+            host.tryAppend(record);
+        }
+    }
+
+    boolean isLeader() {
+        return activeTerm() != Records.NO_TERM;
+    }
+
+    synchronized void close() {
+        closed = true;
+        notifyAll();
+    }
+
+    private synchronized long activeTerm() {
+        return closed ? Records.NO_TERM : election.activeTerm(System.nanoTime());
+    }
+
+    private void run() {
+        for (long term = awaitChange(Records.NO_TERM); term != Records.NO_TERM; term = awaitChange(Records.NO_TERM)) {
+            LOG.info("state machine {} leads: term={}", host.settings.name(), term);
+            try {
+                machine.onLeadership(new ActiveTerm(term));
+            } catch (Throwable e) {
+                LOG.error("state machine {} gives up term {}: onLeadership failed", host.settings.name(), term, e);
+                abandon(term);
+            }
+            awaitChange(term);
+            LOG.info("state machine {} stops leading: term={}", host.settings.name(), term);
+            try {
+                machine.onLeadershipLost();
+            } catch (Throwable e) {
+                LOG.error("state machine {}: onLeadershipLost failed: term={}", host.settings.name(), term, e);
+            }
+            host.tryAppend(Records.resignation(term));
+        }
+    }
+
+    private synchronized void abandon(long term) {
+        election.abandon(term, System.nanoTime());
+    }
+
+    private synchronized long awaitChange(long term) {
+        running = term != Records.NO_TERM;
+        long active = activeTerm();
+        while (active == term && !closed) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                LOG.debug("state machine {} ignores an interrupt of its duties thread", host.settings.name(), e);
+            }
+            active = activeTerm();
+        }
+        running = true;
+        return active;
+    }
+
+    private final class ActiveTerm implements Term<C, R> {
+        private final long token;
+
+        ActiveTerm(long token) {
+            this.token = token;
+        }
+
+        @Override
+        public long token() {
+            return token;
+        }
+
+        @Override
+        public boolean isActive() {
+            return activeTerm() == token;
+        }
+
+        @Override
+        public CompletableFuture<R> submit(C command) {
+            return submitInTerm.apply(token, command);
+        }
+
+        @Override
+        public String toString() {
+            return "Term[name=" + host.settings.name() + ", token=" + token + "]";
+        }
+    }
+}

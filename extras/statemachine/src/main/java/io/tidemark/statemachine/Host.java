@@ -1,0 +1,211 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.TidemarkException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the parts of one host, and starts and stops its threads. The timer thread renews the lease, times calls out
+ * and takes the host down, so all of that works while the application blocks the apply thread.
+ */
+final class Host<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(Host.class);
+    private static final long TICK_NS = 50_000_000;
+    private static final long CLOSE_STEP_NS = 2_000_000_000;
+    private static final long CLOSE_NS = 6 * CLOSE_STEP_NS;
+
+    /** Queries wait for at most this many commands. */
+    private static final int POLL_RECORDS = 2048;
+
+    final HostContext context;
+    final TypedMachine<C, R> machine;
+    final Submissions<R> submissions;
+    final Reads reads;
+    final Duties<C, R> duties;
+    final SnapshotWriter snapshots;
+    final CompletableFuture<Void> ready;
+    final CompletableFuture<Void> stopped;
+    private final boolean ownsClient;
+    private final Consumer consumer;
+    private final Thread applyThread;
+    private final Thread timerThread;
+    private final AtomicReference<@Nullable TidemarkException> endReason = new AtomicReference<>();
+    private volatile boolean closing;
+
+    Host(
+            Settings settings,
+            Client client,
+            boolean ownsClient,
+            StateMachine<C, R> application,
+            TypedMachine<C, R> machine) {
+        this.ownsClient = ownsClient;
+        this.machine = machine;
+        this.context = new HostContext(settings, client, this::isHostThread);
+        this.consumer = client.consumer(
+                ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
+        this.submissions = new Submissions<>(context, machine);
+        this.reads = new Reads(context, consumer);
+        this.duties = new Duties<>(context, application, (term, command) -> submit(null, term, command));
+        this.snapshots = new SnapshotWriter(context);
+        this.ready = context.newFuture();
+        this.stopped = context.newFuture();
+        this.applyThread = settings.thread("apply", () -> new Applier(this, consumer).run());
+        this.timerThread = settings.thread("timer", this::runTimer);
+    }
+
+    void start() {
+        applyThread.start();
+        duties.thread.start();
+        timerThread.start();
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private boolean isHostThread() {
+        return Thread.currentThread() == applyThread || Thread.currentThread() == timerThread;
+    }
+
+    /** Every host would make the call, and again at each restart. */
+    @SuppressWarnings("ReferenceEquality")
+    void checkNotInMachine() {
+        if (Thread.currentThread() == applyThread && machine.isBusy()) {
+            throw new IllegalStateException("apply, snapshot and restore must not call their own state machine: name="
+                    + context.settings.name() + "; call it from onLeadership or from the submitter");
+        }
+    }
+
+    CompletableFuture<R> submit(@Nullable RequestId id, long term, C command) {
+        checkNotInMachine();
+        return submissions.submit(id, term, machine.encode(command));
+    }
+
+    void onReady() {
+        context.ready = true;
+        sendDue();
+        ready.complete(null);
+    }
+
+    private void sendDue() {
+        duties.tick();
+        submissions.sendBacklog();
+        reads.startBarrier();
+        snapshots.sendNext();
+    }
+
+    boolean hasEnded() {
+        return endReason.get() != null;
+    }
+
+    void checkRunning() {
+        final TidemarkException reason = endReason.get();
+        if (reason != null) {
+            throw reason;
+        }
+    }
+
+    /** Stops applying records. The first reason counts. */
+    void end(TidemarkException reason) {
+        if (endReason.compareAndSet(null, reason)) {
+            duties.close();
+            consumer.wakeup();
+            LockSupport.unpark(timerThread);
+        }
+    }
+
+    void close() {
+        closing = true;
+        LockSupport.unpark(timerThread);
+        if (!isHostThread() && !Thread.currentThread().equals(duties.thread)) {
+            final boolean interrupted = Thread.interrupted();
+            if (!join(timerThread, CLOSE_NS)) {
+                LOG.warn("state machine {} is still closing", context.settings.name());
+            }
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private void runTimer() {
+        try {
+            while (!closing && !hasEnded()) {
+                final long nowNs = System.nanoTime();
+                submissions.expire(nowNs);
+                reads.expire(nowNs);
+                snapshots.expire(nowNs);
+                sendDue();
+                Thread.interrupted();
+                LockSupport.parkNanos(TICK_NS);
+            }
+        } catch (Throwable e) {
+            final String text = "the state machine stopped: name=" + context.settings.name() + ", cause=" + e;
+            end(new HostStoppedException(text, context.nextOffset, e, false));
+        }
+        final TidemarkException closed =
+                new ClientClosedException("the state machine is closed: name=" + context.settings.name());
+        try {
+            shutDown(closed);
+        } finally {
+            if (endReason.get() instanceof HostStoppedException failure) {
+                stopped.completeExceptionally(failure);
+            } else {
+                stopped.complete(null);
+            }
+        }
+    }
+
+    private void shutDown(TidemarkException closed) {
+        if (!hasEnded()) {
+            // The duties may still submit and read while they stop.
+            duties.close();
+            join(duties.thread, CLOSE_STEP_NS);
+            submissions.close(closed, System.nanoTime() + (context.ready && !hasEnded() ? CLOSE_STEP_NS : 0));
+            end(closed);
+        }
+        final TidemarkException reason = Objects.requireNonNull(endReason.get());
+        if (reason instanceof HostStoppedException) {
+            LOG.error("state machine {} has stopped", context.settings.name(), reason);
+        }
+        submissions.close(reason, System.nanoTime());
+        reads.close(reason);
+        ready.completeExceptionally(reason);
+        final Thread writer = snapshots.close(reason);
+        if (context.obstacle != null) {
+            applyThread.interrupt();
+        }
+        final long deadlineNs = System.nanoTime() + CLOSE_STEP_NS;
+        for (Thread thread : new Thread[] {applyThread, duties.thread, writer}) {
+            if (thread != null && !join(thread, deadlineNs - System.nanoTime())) {
+                thread.interrupt();
+                if (!join(thread, CLOSE_STEP_NS / 4)) {
+                    LOG.warn("thread {} is blocked in the application's code", thread.getName());
+                }
+            }
+        }
+        // Long enough for the resignation, which spares the other hosts their timeout.
+        context.producer.close(Duration.ofSeconds(1));
+        consumer.close();
+        if (ownsClient) {
+            context.client.close(Duration.ZERO);
+        }
+    }
+
+    private static boolean join(Thread thread, long timeoutNs) {
+        try {
+            TimeUnit.NANOSECONDS.timedJoin(thread, timeoutNs);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return !thread.isAlive();
+    }
+}

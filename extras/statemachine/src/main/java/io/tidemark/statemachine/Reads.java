@@ -1,0 +1,161 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.client.BackPressureException;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs each query once the host has applied the records below a read barrier that started after the call. One barrier
+ * is in flight, and the reads that arrive meanwhile share the next. A read moves from {@code waiting} through {@code
+ * inFlight} to {@code confirmed}, under the monitor. Queries and futures run outside it.
+ */
+final class Reads {
+    static final int PENDING_MAX = 16_384;
+
+    private final HostContext host;
+    private final Consumer consumer;
+    private final TopicPartition partition;
+    private final ArrayDeque<Read<?>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Read<?>> inFlight = new ArrayDeque<>();
+    private final ArrayDeque<Read<?>> confirmed = new ArrayDeque<>();
+    private boolean barrierPending;
+    private @Nullable Throwable barrierFailure;
+    private @Nullable TidemarkException rejection;
+
+    private static final class Read<T> {
+        final Supplier<T> query;
+        final CompletableFuture<T> future;
+        final long deadlineNs;
+        long barrier;
+
+        Read(Supplier<T> query, CompletableFuture<T> future, long deadlineNs) {
+            this.query = query;
+            this.future = future;
+            this.deadlineNs = deadlineNs;
+        }
+
+        void run() {
+            try {
+                future.complete(query.get());
+            } catch (Throwable e) {
+                future.completeExceptionally(e);
+            }
+        }
+    }
+
+    Reads(HostContext host, Consumer consumer) {
+        this.host = host;
+        this.consumer = consumer;
+        this.partition = host.settings.commands();
+    }
+
+    <T> CompletableFuture<T> add(Supplier<T> query) {
+        final Read<T> read = new Read<>(query, host.newFuture(), host.deadlineNs());
+        synchronized (this) {
+            if (rejection != null) {
+                return CompletableFuture.failedFuture(rejection);
+            }
+            if (waiting.size() + inFlight.size() + confirmed.size() >= PENDING_MAX) {
+                return CompletableFuture.failedFuture(new BackPressureException(
+                        "too many reads are pending: reads=" + PENDING_MAX + ", " + host.describe()));
+            }
+            waiting.add(read);
+        }
+        startBarrier();
+        return read.future;
+    }
+
+    void startBarrier() {
+        synchronized (this) {
+            if (barrierPending || waiting.isEmpty() || !host.ready) {
+                return;
+            }
+            barrierPending = true;
+            inFlight.addAll(waiting);
+            waiting.clear();
+        }
+        try {
+            var unused = consumer.readBarrierAsync(List.of(partition)).whenComplete(this::onBarrier);
+        } catch (RuntimeException e) {
+            onBarrier(null, e);
+        }
+    }
+
+    private void onBarrier(@Nullable Map<TopicPartition, Long> offsets, @Nullable Throwable failure) {
+        final long barrier;
+        synchronized (this) {
+            barrierPending = false;
+            barrierFailure = failure instanceof CompletionException ? failure.getCause() : failure;
+            if (offsets == null) {
+                // The timer starts the next barrier.
+                while (!inFlight.isEmpty()) {
+                    waiting.addFirst(inFlight.removeLast());
+                }
+                return;
+            }
+            barrier = Objects.requireNonNull(offsets.get(partition));
+            inFlight.forEach(read -> read.barrier = barrier);
+            confirmed.addAll(inFlight);
+            inFlight.clear();
+        }
+        // Otherwise the missing records end the apply thread's poll.
+        if (host.nextOffset >= barrier) {
+            consumer.wakeup();
+        }
+        startBarrier();
+    }
+
+    /** Called by the apply thread between commands. Leaves reads that are confirmed meanwhile for the next call. */
+    void serve() {
+        final List<Read<?>> due;
+        synchronized (this) {
+            if (confirmed.isEmpty()) {
+                return;
+            }
+            due = new ArrayList<>(confirmed.size());
+            while (!confirmed.isEmpty() && confirmed.getFirst().barrier <= host.nextOffset) {
+                due.add(confirmed.removeFirst());
+            }
+        }
+        due.forEach(Read::run);
+    }
+
+    void expire(long nowNs) {
+        final Throwable cause;
+        synchronized (this) {
+            cause = barrierFailure;
+        }
+        for (Read<?> read : removeUntil(nowNs)) {
+            read.future.completeExceptionally(new TidemarkException(
+                    ErrorCode.REQUEST_TIMED_OUT, "the read timed out: " + host.describe(), cause));
+        }
+    }
+
+    void close(TidemarkException reason) {
+        synchronized (this) {
+            rejection = reason;
+        }
+        removeUntil(host.deadlineNs()).forEach(read -> read.future.completeExceptionally(reason));
+    }
+
+    private synchronized List<Read<?>> removeUntil(long deadlineNs) {
+        final List<Read<?>> due = new ArrayList<>();
+        for (ArrayDeque<Read<?>> reads : List.of(confirmed, inFlight, waiting)) {
+            while (!reads.isEmpty() && reads.getFirst().deadlineNs - deadlineNs <= 0) {
+                due.add(reads.removeFirst());
+            }
+        }
+        return due;
+    }
+}

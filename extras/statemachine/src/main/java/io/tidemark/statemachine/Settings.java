@@ -1,0 +1,33 @@
+package io.tidemark.statemachine;
+
+import io.tidemark.client.NewTopic;
+import io.tidemark.log.TopicPartition;
+import java.time.Duration;
+
+/**
+ * The values of a {@link Replicated.Builder}.
+ *
+ * @param replicas the replication factor, or 0 for topics that grow as brokers join
+ * @param snapshotEvery the records between snapshots, or 0 for the default
+ */
+record Settings(
+        String name,
+        int replicas,
+        NewTopic.Durability durability,
+        long snapshotEvery,
+        Duration timeout,
+        Duration leaderTimeout) {
+    TopicPartition commands() {
+        return new TopicPartition(name + ".commands", 0);
+    }
+
+    TopicPartition snapshots() {
+        return new TopicPartition(name + ".snapshots", 0);
+    }
+
+    Thread thread(String role, Runnable task) {
+        final Thread thread = new Thread(task, "tidemark-machine-" + name + "-" + role);
+        thread.setDaemon(true);
+        return thread;
+    }
+}

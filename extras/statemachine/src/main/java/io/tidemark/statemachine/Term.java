@@ -1,0 +1,26 @@
+package io.tidemark.statemachine;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A period in which one host runs the leader's duties. Thread-safe.
+ *
+ * @param <C> the type of commands
+ * @param <R> the type of results
+ */
+public interface Term<C, R> {
+    /**
+     * Returns the fencing token, which is higher than that of every earlier term. A paused host can act after its term
+     * has ended, so pass the token to external resources and have them reject lower ones.
+     */
+    long token();
+
+    /** Returns whether the term continues. Once false, it stays false. */
+    boolean isActive();
+
+    /**
+     * Like {@link Replicated#submit(Object)}, but no host applies the command if the log has ended this term. The
+     * future then fails with the reason {@code FENCED_LEADER_EPOCH}.
+     */
+    CompletableFuture<R> submit(C command);
+}

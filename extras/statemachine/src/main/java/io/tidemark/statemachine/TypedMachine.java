@@ -1,0 +1,86 @@
+package io.tidemark.statemachine;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Presents the application's machine, with its codecs, as a machine of bytes. */
+final class TypedMachine<C, R> implements StateMachine<byte[], byte[]> {
+    private final StateMachine<C, R> machine;
+    private final Codec<C> commands;
+    private final Codec<R> results;
+
+    // Apply thread only.
+    private boolean busy;
+
+    TypedMachine(StateMachine<C, R> machine, Codec<C> commands, Codec<R> results) {
+        this.machine = Objects.requireNonNull(machine, "machine");
+        this.commands = Objects.requireNonNull(commands, "commands");
+        this.results = Objects.requireNonNull(results, "results");
+    }
+
+    /** Returns whether the apply thread, which alone may ask, is inside one of the machine's methods. */
+    boolean isBusy() {
+        return busy;
+    }
+
+    /** Also decodes the command, because one that cannot be decoded would stop every host. */
+    byte[] encode(C command) {
+        Objects.requireNonNull(command, "command");
+        try {
+            final byte[] bytes = commands.encode(command);
+            Objects.requireNonNull(commands.decode(bytes), "the codec returned null");
+            return bytes;
+        } catch (IOException | RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "the codec cannot encode and decode the command: class="
+                            + command.getClass().getName() + ", cause=" + e,
+                    e);
+        }
+    }
+
+    void complete(CompletableFuture<R> future, byte @Nullable [] result) {
+        try {
+            future.complete(result == null ? null : results.decode(result));
+        } catch (IOException | RuntimeException e) {
+            future.completeExceptionally(
+                    new IllegalStateException("the command was applied, but the codec cannot decode its result", e));
+        }
+    }
+
+    @Override
+    public byte @Nullable [] apply(long offset, long timeMs, byte[] command) {
+        busy = true;
+        try {
+            final R result = machine.apply(offset, timeMs, commands.decode(command));
+            return result == null ? null : results.encode(result);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            busy = false;
+        }
+    }
+
+    @Override
+    public Snapshot snapshot() {
+        busy = true;
+        try {
+            return machine.snapshot();
+        } finally {
+            busy = false;
+        }
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        busy = true;
+        try {
+            machine.restore(in);
+        } finally {
+            busy = false;
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package io.tidemark.statemachine.core;
+
+import io.tidemark.statemachine.RequestId;
+import io.tidemark.statemachine.StateMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One host's copy of the replicated state: the application's machine, the sessions, the request ids, the lease and the
+ * snapshot history. All of it depends only on the records of the commands topic. After an exception from {@link #apply}
+ * the replica must be discarded; after one from {@link #restore}, only another restore may follow.
+ */
+public final class Replica {
+    private final StateMachine<byte[], byte[]> machine;
+    private final long host;
+    private final Events events;
+    private final Sessions sessions;
+    private final Requests requests;
+    private final SnapshotHistory snapshots = new SnapshotHistory();
+    private Lease lease = Lease.NONE;
+    private long nextOffset;
+    private long timeMs;
+
+    /** The restored snapshot, until its request has been found in the log. */
+    private @Nullable StoredSnapshot restored;
+
+    /** Receives what the host must act on, after the record that caused it has been applied. */
+    public interface Events {
+        /** Reports the outcome of a record that this host submitted, once for each copy in the log. */
+        void onOutcome(long sequence, Outcome outcome);
+
+        /** Reports a changed or restored lease. */
+        void onLease(Lease lease);
+
+        /** Asks this host for a snapshot. The supplier calls the machine, and is valid only during this call. */
+        void onSnapshotRequest(long id, Supplier<SnapshotTask> capture);
+
+        /** Reports a foreign or malformed record, which every host skips. */
+        void onSkipped(long offset);
+    }
+
+    /** Creates the replica of an empty log, for a host with a random id other than 0. */
+    public Replica(StateMachine<byte[], byte[]> machine, long host, Limits limits, Events events) {
+        this.machine = machine;
+        this.host = host;
+        this.events = events;
+        this.sessions = new Sessions(limits);
+        this.requests = new Requests(limits);
+    }
+
+    /** Returns the offset of the record that {@link #apply} needs next. */
+    public long nextOffset() {
+        return nextOffset;
+    }
+
+    /** Returns whether a snapshot was restored that the next record must still show to belong to this log. */
+    public boolean isRestoreUnconfirmed() {
+        return restored != null;
+    }
+
+    /**
+     * Returns whether the leader should request a snapshot.
+     *
+     * @param everyRecords the records between snapshots, or 0 for the default, which grows with the state
+     */
+    public boolean isSnapshotDue(long everyRecords) {
+        return snapshots.isDue(everyRecords);
+    }
+
+    /**
+     * Applies the next record of the commands topic. Throws what the machine throws.
+     *
+     * @throws IllegalStateException if the record does not continue this state, or has a newer format
+     */
+    public void apply(long offset, long timestampMs, byte @Nullable [] record) {
+        if (offset != nextOffset) {
+            throw new IllegalStateException("the log has a gap: expectedOffset=" + nextOffset + ", offset=" + offset
+                    + "; the topic must never be compacted");
+        }
+        final Records.Type type = Records.type(record);
+        if (restored != null) {
+            checkRequestOf(restored, type, record);
+            restored = null;
+            nextOffset++;
+            return;
+        }
+        if (type == null && Records.version(record) > Records.VERSION) {
+            throw new IllegalStateException("the record has a newer format: version=" + Records.version(record)
+                    + ", supported=" + Records.VERSION + "; upgrade Tidemark on this host");
+        }
+        snapshots.count(record == null ? 0 : record.length);
+        nextOffset++;
+        if (record == null || type == null) {
+            events.onSkipped(offset);
+            return;
+        }
+        final ByteBuffer fields = Records.fields(record);
+        switch (type) {
+            case COMMAND -> onCommand(offset, timestampMs, fields);
+            case REQUEST -> onRequest(offset, timestampMs, fields);
+            case CLAIM -> onClaim(offset, fields);
+            case RENEWAL, RESIGNATION -> onLeaseChange(offset, type, fields);
+            case SNAPSHOT_REQUEST -> onSnapshotRequest(offset, fields.getLong(), fields.getLong());
+            case SNAPSHOT_DONE -> snapshots.onDone(fields.getLong(), fields.getLong(), fields.getLong());
+            case CHUNK, MANIFEST -> events.onSkipped(offset);
+        }
+    }
+
+    private static void checkRequestOf(StoredSnapshot snapshot, Records.@Nullable Type type, byte @Nullable [] record) {
+        if (record == null
+                || type != Records.Type.SNAPSHOT_REQUEST
+                || Records.fields(record).getLong(Records.HEADER_BYTES + Long.BYTES) != snapshot.id()) {
+            throw new IllegalStateException("the snapshot belongs to another log: snapshotOffset=" + snapshot.offset()
+                    + "; the commands topic was recreated or has lost records");
+        }
+    }
+
+    private void onCommand(long offset, long timestampMs, ByteBuffer fields) {
+        final long submitter = fields.getLong();
+        final long sequence = fields.getLong();
+        final long confirmed = fields.getLong();
+        final long floor = fields.getLong();
+        final long term = fields.getLong();
+        Outcome outcome = sessions.find(submitter, sequence, floor);
+        if (outcome == null && term != Records.NO_TERM && !lease.isCurrent(term)) {
+            outcome = Outcome.TERM_ENDED;
+        }
+        if (outcome == null) {
+            outcome = run(offset, timestampMs, Records.payload(fields));
+            sessions.add(submitter, sequence, confirmed, offset, outcome);
+        }
+        if (submitter == host) {
+            events.onOutcome(sequence, outcome);
+        }
+    }
+
+    private void onRequest(long offset, long timestampMs, ByteBuffer fields) {
+        final long submitter = fields.getLong();
+        final long sequence = fields.getLong();
+        final long floor = fields.getLong();
+        Outcome outcome = Outcome.INVALID_ID;
+        if (floor >= 0 && floor <= offset) {
+            final RequestId id = new RequestId(floor, new UUID(fields.getLong(), fields.getLong()));
+            final byte[] command = Records.payload(fields);
+            final int checksum = Requests.checksum(command);
+            outcome = requests.find(id, checksum);
+            if (outcome == null) {
+                outcome = run(offset, timestampMs, command);
+                requests.add(id, offset, checksum, outcome);
+            }
+        }
+        if (submitter == host) {
+            events.onOutcome(sequence, outcome);
+        }
+    }
+
+    private Outcome run(long offset, long timestampMs, byte[] command) {
+        timeMs = Math.max(timeMs, timestampMs);
+        return Outcome.applied(machine.apply(offset, timeMs, command));
+    }
+
+    private void onClaim(long offset, ByteBuffer fields) {
+        final long claimant = fields.getLong();
+        if (fields.getLong() == lease.offset()) {
+            lease = new Lease(offset, claimant, offset, fields.getLong(), fields.getLong());
+            snapshots.onNewTerm();
+            events.onLease(lease);
+        }
+    }
+
+    private void onLeaseChange(long offset, Records.Type type, ByteBuffer fields) {
+        if (lease.isCurrent(fields.getLong())) {
+            lease = type == Records.Type.RENEWAL
+                    ? new Lease(lease.term(), lease.host(), offset, lease.timeoutNs(), fields.getLong())
+                    : new Lease(lease.term(), 0, offset, 0, 0);
+            events.onLease(lease);
+        }
+    }
+
+    private void onSnapshotRequest(long offset, long writer, long id) {
+        snapshots.onRequest(offset);
+        if (writer == host) {
+            events.onSnapshotRequest(
+                    id,
+                    () -> new SnapshotTask(
+                            id,
+                            offset,
+                            snapshots.lastComplete(),
+                            state(),
+                            Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
+        }
+    }
+
+    /** Returns the outcome of a command of this host that a restored snapshot covers, or else null. */
+    public @Nullable Outcome outcome(long sequence, long floor) {
+        return sessions.find(host, sequence, floor);
+    }
+
+    /** Like {@link #outcome(long, long)}, for a command with a request id. */
+    public @Nullable Outcome outcome(RequestId id, byte[] command) {
+        return requests.find(id, Requests.checksum(command));
+    }
+
+    /** Returns the replicated state other than the machine's, as a snapshot stores it. Equal at equal offsets. */
+    public byte[] state() {
+        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.writeLong(timeMs);
+            out.writeLong(lease.term());
+            out.writeLong(lease.host());
+            out.writeLong(lease.offset());
+            out.writeLong(lease.timeoutNs());
+            out.writeLong(lease.sentNs());
+            snapshots.write(out);
+            sessions.write(out);
+            requests.write(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /**
+     * Replaces the state with a snapshot. The next record to apply is the snapshot's request.
+     *
+     * @param records supplies the values of the snapshots topic in order, from the snapshot's first chunk
+     */
+    public void restore(StoredSnapshot snapshot, Supplier<byte[]> records) throws IOException {
+        final ChunkInput chunks = new ChunkInput(snapshot, records);
+        final DataInputStream in = new DataInputStream(chunks);
+        timeMs = in.readLong();
+        lease = new Lease(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+        snapshots.read(in, snapshot.offset());
+        sessions.read(in);
+        requests.read(in);
+        machine.restore(chunks);
+        chunks.finish();
+        nextOffset = snapshot.offset();
+        restored = snapshot;
+        events.onLease(lease);
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * Internal: the rules and stored format of a replicated state machine. Deterministic, with no clock, thread, file,
+ * socket or logger, so that the simulator can run it. No class is thread-safe.
+ */
+@NullMarked
+package io.tidemark.statemachine.core;
+
+import org.jspecify.annotations.NullMarked;
