@@ -1,6 +1,7 @@
 package io.tidemark.coordination;
 
 import java.net.URI;
+import java.util.Optional;
 
 /**
  * A back end factory, discovered by {@link java.util.ServiceLoader}. Must be stateless and have a public no-argument
@@ -21,4 +22,16 @@ public interface CoordinationProvider {
      * @throws CoordinationException if the directory of an in-process back end cannot be opened
      */
     Coordination open(URI uri, CoordinationConfig config);
+
+    /**
+     * Starts this host's member of the service, if the back end runs inside its users' processes. Does not wait for a
+     * quorum. Leaks no thread on failure.
+     *
+     * @return the member, which the caller must close; by default empty
+     * @throws IllegalArgumentException if the URI is invalid or does not fit the settings
+     * @throws CoordinationException if the member cannot start
+     */
+    default Optional<CoordinationServer> serve(URI uri, CoordinationServer.Config config) {
+        return Optional.empty();
+    }
 }

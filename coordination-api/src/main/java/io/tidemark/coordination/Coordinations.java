@@ -7,6 +7,7 @@ import java.net.URISyntaxException;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,11 +55,28 @@ public final class Coordinations {
      */
     public static Coordination open(URI uri, CoordinationConfig config) {
         Objects.requireNonNull(config, "config");
+        return provider(uri).open(uri, config);
+    }
+
+    /**
+     * Starts this host's member of the service, if the URI names one that runs inside its users' processes. A broker
+     * calls this by itself.
+     *
+     * @return the member, which the caller must close; empty for a separate service and for {@code local:}
+     * @throws IllegalArgumentException if the URI is invalid, does not fit the settings, or has no back end
+     * @throws CoordinationException if the member cannot start
+     */
+    public static Optional<CoordinationServer> serve(String uri, CoordinationServer.Config config) {
+        URI parsed = parse(uri);
+        return provider(parsed).serve(parsed, config);
+    }
+
+    private static CoordinationProvider provider(URI uri) {
         String scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
         Set<String> known = new TreeSet<>();
         for (CoordinationProvider provider : ServiceLoader.load(CoordinationProvider.class, loader())) {
             if (provider.scheme().equals(scheme)) {
-                return provider.open(uri, config);
+                return provider;
             }
             known.add(provider.scheme());
         }

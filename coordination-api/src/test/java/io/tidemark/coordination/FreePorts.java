@@ -86,4 +86,17 @@ public final class FreePorts {
             return false;
         }
     }
+
+    /** {@return the first of several consecutive ports, each as {@link #next} gives it} */
+    public static synchronized int range(int count) {
+        int first = next();
+        for (int found = 1; found < count; found++) {
+            int port = next();
+            if (port != first + found) {
+                first = port;
+                found = 0;
+            }
+        }
+        return first;
+    }
 }

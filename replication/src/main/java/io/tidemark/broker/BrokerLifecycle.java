@@ -56,6 +56,7 @@ final class BrokerLifecycle {
     private final NanoClock nanoClock = SystemDependencies.nanoClock();
     private BrokerConfig config;
     private final StoreClients stores;
+    private final EmbeddedCoordination embedded = new EmbeddedCoordination();
     private @Nullable LogStore store;
     private BrokerSecurity security = BrokerSecurity.none();
     private @Nullable RunningAgent securityThread;
@@ -104,7 +105,11 @@ final class BrokerLifecycle {
         store = opened;
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         config = DefaultRetention.resolve(config, opened.life());
+        if (shared.isEmpty()) {
+            embedded.start(config, stopped -> fail(String.valueOf(stopped.getMessage()), stopped));
+        }
         recoverLogs(opened);
+        embedded.awaitQuorum(config);
         checkStart();
         // The timeout excludes recovery, whose duration depends on the amount of data.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
@@ -267,7 +272,9 @@ final class BrokerLifecycle {
     void close(boolean isClean) {
         BrokerAgents created = agents;
         if (created != null && isClean && conductorThread != null && !conductorThread.hasEnded()) {
-            step("leave the cluster", created.conductor()::resign);
+            step(
+                    "leave the cluster",
+                    () -> embedded.untilOutage(created.conductor().resign()));
         }
         monitor.stopping();
         if (created != null) {
@@ -295,6 +302,7 @@ final class BrokerLifecycle {
             step("abandon the logs", () -> loaders.closeLogs(opened::abandon));
         }
         step("close the coordination client", () -> done(stores::closeAll));
+        step("stop the coordination server", () -> done(embedded::close));
         http().ifPresent(server -> step("stop the HTTP server", () -> done(server::close)));
     }
 
@@ -339,11 +347,17 @@ final class BrokerLifecycle {
 
     /** The client continues after an exception, such as a callback's timeout. After an Error an event may be lost. */
     private void coordinationThrew(Throwable thrown) {
-        BrokerAgents created = agents;
-        String reason = "a thread of the coordination client has failed: " + thrown;
-        if (!(thrown instanceof Error)) {
+        if (thrown instanceof Error) {
+            fail("a thread of the coordination client has failed: " + thrown, thrown);
+        } else {
             LOG.warn("broker {} continues after an exception in its coordination client", config.brokerId(), thrown);
-        } else if (created == null) {
+        }
+    }
+
+    /** Fails the broker from any thread, also during the start. */
+    private void fail(String reason, Throwable thrown) {
+        BrokerAgents created = agents;
+        if (created == null) {
             monitor.failed(reason, thrown);
         } else {
             created.conductor().threadFailed(reason, thrown);

@@ -15,6 +15,8 @@ import java.util.Random;
 final class ArchitectureTest {
     @ArchTest
     static final ArchRule KNOWS_ONLY_THE_INTERFACE_AND_ZOOKEEPER = classes()
+            .that()
+            .haveNameNotMatching(".*TlsClientPort.*")
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
@@ -23,15 +25,19 @@ final class ArchitectureTest {
                     "javax.security..",
                     "io.tidemark.coordination",
                     "io.tidemark.coordination.spi",
-                    "io.tidemark.coordination.zk",
+                    "io.tidemark.coordination.zk..",
                     "org.apache.jute..",
                     "org.apache.zookeeper..",
                     "org.jspecify..",
                     "org.slf4j..");
 
     @ArchTest
-    static final ArchRule NO_SERVER =
-            noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.zookeeper.server..");
+    static final ArchRule THE_CLIENT_NEEDS_NO_SERVER = noClasses()
+            .that()
+            .resideOutsideOfPackage("..embedded")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.apache.zookeeper.server..");
 
     @ArchTest
     static final ArchRule CLOCKS_AND_THREADS_ARE_PASSED_IN = noClasses()
@@ -48,14 +54,19 @@ final class ArchitectureTest {
             .orShould()
             .callConstructor(Thread.class, Runnable.class, String.class)
             .orShould()
-            .callConstructor(Random.class)
-            .orShould()
+            .callConstructor(Random.class);
+
+    @ArchTest
+    static final ArchRule ONLY_THE_SERVER_DIRECTORY_USES_FILES = noClasses()
+            .that()
+            .doNotHaveSimpleName("MemberDirectory")
+            .should()
             .dependOnClassesThat()
             .areAssignableTo(Files.class);
 
     @ArchTest
-    static final ArchRule ONLY_THE_PROVIDER_IS_PUBLIC =
-            classes().that().arePublic().and().areTopLevelClasses().should().haveSimpleName("ZkCoordinationProvider");
+    static final ArchRule ONLY_THE_PROVIDERS_ARE_PUBLIC =
+            classes().that().arePublic().and().areTopLevelClasses().should().haveSimpleNameEndingWith("Provider");
 
     private ArchitectureTest() {}
 }

@@ -1,0 +1,46 @@
+package io.tidemark.coordination;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * One member of a coordination service that runs in this JVM, started by {@link Coordinations#serve}. Thread-safe. The
+ * stages complete on the member's own thread, which their callbacks must not block.
+ */
+public interface CoordinationServer extends AutoCloseable {
+    /**
+     * The settings of a member, apart from the URI.
+     *
+     * @param id selects this host's member in the URI; a broker passes its id
+     * @param directory where the member stores its data; the caller must have exclusive use of it
+     * @param security the TLS files for the member's ports, and the credentials that its clients use
+     * @param sessionTtl the TTL of the clients' sessions, within which the service should replace a silent leader
+     * @param name the name of the member's thread
+     * @param onFailure is called at most once, if the member stops by itself
+     */
+    record Config(
+            int id,
+            Path directory,
+            CoordinationSecurity security,
+            Duration sessionTtl,
+            String name,
+            Consumer<CoordinationException> onFailure) {}
+
+    /** Returns a stage that completes when the member first belongs to a quorum, and fails if it stops before. */
+    CompletionStage<Void> joined();
+
+    /**
+     * Returns a stage that completes when the member has had no quorum for longer than an election takes. It is already
+     * complete during such an outage.
+     */
+    CompletionStage<Void> outage();
+
+    /** Describes what the member needs to reach a quorum, for an operator. */
+    String waitingFor();
+
+    /** Stops the member and waits a bounded time for its threads. Idempotent. Keeps the interrupt flag. */
+    @Override
+    void close();
+}

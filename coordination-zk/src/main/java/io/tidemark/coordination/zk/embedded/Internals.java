@@ -1,0 +1,51 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.tidemark.coordination.CoordinationException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import org.apache.zookeeper.Version;
+import org.jspecify.annotations.Nullable;
+
+/** Access to the non-public members of ZooKeeper 3.8 and 3.9 for which the only alternative is a system property. */
+final class Internals {
+    private Internals() {}
+
+    static Object get(Class<?> type, String name, @Nullable Object owner) {
+        try {
+            return field(type, name).get(owner);
+        } catch (ReflectiveOperationException missing) {
+            throw unsupported(missing);
+        }
+    }
+
+    static void set(Class<?> type, String name, Object owner, Object value) {
+        try {
+            field(type, name).set(owner, value);
+        } catch (ReflectiveOperationException missing) {
+            throw unsupported(missing);
+        }
+    }
+
+    static <T> T create(Class<T> type) {
+        try {
+            Constructor<T> constructor = type.getDeclaredConstructor();
+            constructor.setAccessible(true);
+            return constructor.newInstance();
+        } catch (ReflectiveOperationException missing) {
+            throw unsupported(missing);
+        }
+    }
+
+    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+
+    private static CoordinationException unsupported(ReflectiveOperationException cause) {
+        return new CoordinationException(
+                "this ZooKeeper cannot be embedded: version=" + Version.getFullVersion() + ", cause=" + cause
+                        + "; use ZooKeeper 3.8 or 3.9",
+                cause);
+    }
+}

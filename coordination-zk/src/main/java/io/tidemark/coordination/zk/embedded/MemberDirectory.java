@@ -1,0 +1,96 @@
+package io.tidemark.coordination.zk.embedded;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.zookeeper.server.ZKDatabase;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
+import org.apache.zookeeper.server.persistence.Util;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
+
+/** A member's snapshots and transaction logs, and the bounds on their size. Used by the member's own thread. */
+final class MemberDirectory {
+    private static final int SNAPSHOTS_KEPT = 3;
+    private static final long LOG_BYTES_MAX = 16L * 1024 * 1024;
+
+    /** ZooKeeper's default of 500 could hold 375 MiB of heap. A member that is further behind gets a snapshot. */
+    private static final int TRANSACTIONS_IN_MEMORY = 16;
+
+    private static final String SIZE_PREFIX = "members-";
+
+    private final FileTxnSnapLog files;
+
+    /** Creates the directory if needed. It records the ensemble's size, because another size has other majorities. */
+    MemberDirectory(Path directory, int memberCount) throws IOException {
+        files = new FileTxnSnapLog(directory.toFile(), directory.toFile());
+        boolean hasData = files.findMostRecentSnapshot() != null;
+        if (!hasData) {
+            // The epoch is compared first in an election, so without its data it must not count.
+            Files.deleteIfExists(files.getSnapDir().toPath().resolve(QuorumPeer.CURRENT_EPOCH_FILENAME));
+        }
+        Path size = directory.resolve(SIZE_PREFIX + memberCount);
+        try (DirectoryStream<Path> recorded = Files.newDirectoryStream(directory, SIZE_PREFIX + "*")) {
+            for (Path file : recorded) {
+                if (file.equals(size)) {
+                    continue;
+                }
+                if (hasData && files.getLastLoggedZxid() > 0) {
+                    throw new IllegalArgumentException("the number of members of an embedded ZooKeeper cannot change:"
+                            + " members=" + memberCount + ", recorded=" + file + "; restore the member list");
+                }
+                Files.delete(file);
+            }
+        }
+        Files.write(size, new byte[0]);
+        // ZooKeeper does not fsync the directories that it creates.
+        Path created = directory.toAbsolutePath();
+        for (int level = 0; level < 3 && created != null; level++, created = created.getParent()) {
+            try (FileChannel entries = FileChannel.open(created)) {
+                entries.force(true);
+            }
+        }
+    }
+
+    FileTxnSnapLog files() {
+        return files;
+    }
+
+    ZKDatabase newDatabase() {
+        ZKDatabase database = new ZKDatabase(files) {
+            /** Triggers a snapshot. ZooKeeper's own threshold is JVM-wide, and 4 GiB by default. */
+            @Override
+            public long getTxnSize() {
+                long size = super.getTxnSize();
+                return size > LOG_BYTES_MAX ? Long.MAX_VALUE : size;
+            }
+        };
+        database.commitLogCount = TRANSACTIONS_IN_MEMORY;
+        database.setSnapshotSizeFactor(-1);
+        return database;
+    }
+
+    /** Deletes what the newest complete snapshots do not need. ZooKeeper's purge task prints to standard output. */
+    void purge() throws IOException {
+        List<File> snapshots = files.findNValidSnapshots(SNAPSHOTS_KEPT);
+        if (snapshots.size() < SNAPSHOTS_KEPT) {
+            return;
+        }
+        long oldestKept = Util.getZxidFromName(snapshots.get(SNAPSHOTS_KEPT - 1).getName(), "snapshot");
+        List<File> neededLogs = List.of(files.getSnapshotLogs(oldestKept));
+        try (DirectoryStream<Path> all =
+                Files.newDirectoryStream(files.getSnapDir().toPath(), "{log,snapshot}.*")) {
+            for (Path path : all) {
+                File file = path.toFile();
+                long zxid =
+                        Util.getZxidFromName(file.getName(), Util.isLogFileName(file.getName()) ? "log" : "snapshot");
+                if (zxid >= 0 && zxid < oldestKept && !neededLogs.contains(file)) {
+                    Files.deleteIfExists(path);
+                }
+            }
+        }
+    }
+}

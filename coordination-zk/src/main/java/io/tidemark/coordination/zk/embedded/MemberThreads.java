@@ -1,0 +1,97 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.spi.Uninterruptibly;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.zookeeper.util.ServiceUtils;
+
+/**
+ * The threads of one member. A thread that ZooKeeper creates inherits this group, which identifies it when it asks to
+ * exit the JVM, and at close. Thread-safe.
+ */
+final class MemberThreads extends ThreadGroup {
+    private static final Duration END_WAIT = Duration.ofSeconds(5);
+
+    private final LongSupplier nanoClock = SystemSeam.nanoClock();
+    private volatile Consumer<Throwable> onFailure;
+
+    MemberThreads(String name, Consumer<Throwable> onFailure) {
+        super(name);
+        this.onFailure = onFailure;
+    }
+
+    /**
+     * Wraps ZooKeeper's JVM-wide exit procedure, unless that is done. Requests from the threads of a member stop that
+     * member, and all others still reach the host's procedure.
+     */
+    @SuppressWarnings("unchecked")
+    static void interceptExits() {
+        var current = (Consumer<Integer>) Internals.get(ServiceUtils.class, "systemExitProcedure", null);
+        if (!(current instanceof ExitFilter)) {
+            ServiceUtils.setSystemExitProcedure(new ExitFilter(current));
+        }
+    }
+
+    /** The exit procedure while a member runs. */
+    private record ExitFilter(Consumer<Integer> ofHost) implements Consumer<Integer> {
+        @Override
+        public void accept(Integer code) {
+            if (Thread.currentThread().getThreadGroup() instanceof MemberThreads member) {
+                Error fatal = new Error("ZooKeeper met a fatal error, which it has logged: exitCode=" + code);
+                member.onFailure.accept(fatal);
+                // The caller does not expect a return, and could continue with inconsistent data.
+                throw fatal;
+            }
+            ofHost.accept(code);
+        }
+    }
+
+    Thread newThread(Runnable task) {
+        Thread thread = new Thread(this, task, getName());
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    @Override
+    public void uncaughtException(Thread thread, Throwable thrown) {
+        onFailure.accept(thrown);
+    }
+
+    /**
+     * Wakes the senders and receivers of a stopped server. Those of the election check their stop flag only every three
+     * seconds, and those of a leader can miss their stop signal.
+     */
+    void wake() {
+        threads().stream()
+                .filter(thread -> thread.getName().matches("(Worker)?(Sender|Receiver)\\b.*"))
+                .forEach(Thread::interrupt);
+    }
+
+    /** Waits for all threads but the calling one, and returns the names of those that remain. */
+    List<String> awaitEnd() {
+        Uninterruptibly.await(END_WAIT, (left, unit) -> {
+            long deadlineNs = nanoClock.getAsLong() + unit.toNanos(left);
+            // A thread may start another one as it ends.
+            List<Thread> alive = threads();
+            for (; !alive.isEmpty() && deadlineNs - nanoClock.getAsLong() > 0; alive = threads()) {
+                TimeUnit.NANOSECONDS.timedJoin(alive.get(0), deadlineNs - nanoClock.getAsLong());
+            }
+            return alive.isEmpty();
+        });
+        // JDK 17 keeps a group reachable from its parent.
+        onFailure = thrown -> {};
+        return threads().stream().map(Thread::getName).toList();
+    }
+
+    private List<Thread> threads() {
+        Thread[] found = new Thread[activeCount() * 2 + 16];
+        return Arrays.stream(found, 0, enumerate(found))
+                .filter(thread -> !thread.equals(Thread.currentThread()))
+                .toList();
+    }
+}

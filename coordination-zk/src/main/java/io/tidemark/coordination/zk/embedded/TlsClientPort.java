@@ -1,0 +1,54 @@
+package io.tidemark.coordination.zk.embedded;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.tidemark.coordination.TlsConfig;
+import io.tidemark.coordination.spi.TlsMaterial;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import org.apache.zookeeper.server.NettyServerCnxnFactory;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+
+/**
+ * Mutual TLS on the client port. ZooKeeper's secure mode takes its keys from system properties, so this puts a TLS
+ * handler in front of its plaintext mode. The files are read for each connection.
+ */
+final class TlsClientPort {
+    private final NettyServerCnxnFactory factory = Internals.create(NettyServerCnxnFactory.class);
+    private final ServerBootstrap bootstrap =
+            (ServerBootstrap) Internals.get(NettyServerCnxnFactory.class, "bootstrap", factory);
+
+    TlsClientPort(TlsConfig tls) {
+        // ZooKeeper never stops the thread of its own group.
+        Internals.set(
+                NettyServerCnxnFactory.class,
+                "allChannels",
+                factory,
+                new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE));
+        ChannelHandler plaintext = bootstrap.config().childHandler();
+        bootstrap.childHandler(new ChannelInitializer<Channel>() {
+            @Override
+            protected void initChannel(Channel channel) {
+                SSLEngine engine = TlsMaterial.read(tls).context().createSSLEngine();
+                engine.setUseClientMode(false);
+                engine.setSSLParameters(TlsPeerSockets.accepting());
+                channel.pipeline().addLast(new SslHandler(engine), plaintext);
+            }
+        });
+    }
+
+    ServerCnxnFactory factory() {
+        return factory;
+    }
+
+    /** Stops the event loops, also if the port was never bound. */
+    void close() {
+        var unused = bootstrap.config().group().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        unused = bootstrap.config().childGroup().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+}
