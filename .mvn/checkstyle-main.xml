@@ -21,7 +21,7 @@
     <!-- Configuration classes keep their released constructors. -->
     <module name="SuppressionXpathSingleFilter">
       <property name="checks" value="ParameterNumber"/>
-      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig']"/>
+      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig' or @text='ConsumerConfig']"/>
     </module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>

@@ -23,12 +23,13 @@ final class ClientKeys {
     private static final List<List<String>> NAMES =
             Stream.of("""
             acks,request.required.acks auto.commit.interval.ms auto.offset.reset batch.size
-            bootstrap.servers,metadata.broker.list,broker.list buffer.memory compression.type,compression.codec
-            delivery.timeout.ms enable.auto.commit,auto.commit.enable enable.idempotence
+            bootstrap.servers,metadata.broker.list,broker.list buffer.memory client.rack
+            compression.type,compression.codec delivery.timeout.ms
+            enable.auto.commit,auto.commit.enable enable.idempotence
             fetch.max.bytes fetch.max.wait.ms,fetch.wait.max.ms group.id group.instance.id heartbeat.interval.ms
             idle.yield.us linger.ms,queue.buffering.max.ms max.block.ms
             max.partition.fetch.bytes,fetch.message.max.bytes
-            max.poll.interval.ms max.poll.records partitioner.class read.in.place request.timeout.ms
+            max.poll.interval.ms max.poll.records partitioner.class read.from read.in.place request.timeout.ms
             retries,message.send.max.retries session.timeout.ms socket.connection.setup.timeout.ms zookeeper.connect
             """.strip().split("\\s+", -1)).map(ConfigKeys::items).toList();
 

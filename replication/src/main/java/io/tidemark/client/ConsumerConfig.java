@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxPollInterval how long a member may go without polling before it leaves the group; default 5 min
  * @param enableAutoCommit whether {@code poll} and {@code close} commit the records of earlier polls; default false
  * @param autoCommitInterval the time between automatic commits; default 5 s
+ * @param readFrom the replica to read from; default {@link ReadFrom#LEADER}
+ * @param clientRack the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any
  */
 public record ConsumerConfig(
         int fetchMaxBytes,
@@ -42,7 +44,9 @@ public record ConsumerConfig(
         Duration heartbeatInterval,
         Duration maxPollInterval,
         boolean enableAutoCommit,
-        Duration autoCommitInterval) {
+        Duration autoCommitInterval,
+        ReadFrom readFrom,
+        @Nullable String clientRack) {
     private static final int NAME_BYTES_MAX = 255;
     private static final int GROUP_POLL_RECORDS = 500;
     private static final ConsumerConfig DEFAULTS = builder().build();
@@ -62,6 +66,37 @@ public record ConsumerConfig(
                 DEFAULTS.maxPollInterval,
                 DEFAULTS.enableAutoCommit,
                 DEFAULTS.autoCommitInterval);
+    }
+
+    /** Creates a configuration that reads from the leader. */
+    public ConsumerConfig(
+            int fetchMaxBytes,
+            Duration fetchMaxWait,
+            int maxPollRecords,
+            OffsetReset autoOffsetReset,
+            boolean readInPlace,
+            @Nullable String groupId,
+            @Nullable String groupInstanceId,
+            Duration sessionTimeout,
+            Duration heartbeatInterval,
+            Duration maxPollInterval,
+            boolean enableAutoCommit,
+            Duration autoCommitInterval) {
+        this(
+                fetchMaxBytes,
+                fetchMaxWait,
+                maxPollRecords,
+                autoOffsetReset,
+                readInPlace,
+                groupId,
+                groupInstanceId,
+                sessionTimeout,
+                heartbeatInterval,
+                maxPollInterval,
+                enableAutoCommit,
+                autoCommitInterval,
+                ReadFrom.LEADER,
+                null);
     }
 
     /** Returns a builder with default values. */
@@ -86,7 +121,9 @@ public record ConsumerConfig(
                 .heartbeatInterval(heartbeatInterval)
                 .maxPollInterval(maxPollInterval)
                 .enableAutoCommit(enableAutoCommit)
-                .autoCommitInterval(autoCommitInterval);
+                .autoCommitInterval(autoCommitInterval)
+                .readFrom(readFrom)
+                .clientRack(clientRack);
     }
 
     /** A member must process the records of a poll within {@code maxPollInterval}. */
@@ -121,6 +158,8 @@ public record ConsumerConfig(
         source.millis("max.poll.interval.ms", builder::maxPollInterval);
         source.choice("enable.auto.commit", flags, builder::enableAutoCommit);
         source.millis("auto.commit.interval.ms", builder::autoCommitInterval);
+        source.choice("read.from", Map.of("leader", ReadFrom.LEADER, "nearest", ReadFrom.NEAREST), builder::readFrom);
+        source.text("client.rack", text -> builder.clientRack(text.isEmpty() ? null : text));
         return builder.build(source.problems());
     }
 
@@ -138,6 +177,8 @@ public record ConsumerConfig(
         private Duration maxPollInterval = Duration.ofMinutes(5);
         private boolean enableAutoCommit;
         private Duration autoCommitInterval = Duration.ofSeconds(5);
+        private ReadFrom readFrom = ReadFrom.LEADER;
+        private @Nullable String clientRack;
 
         private Builder() {}
 
@@ -239,6 +280,18 @@ public record ConsumerConfig(
             return this;
         }
 
+        /** Sets the replica to read from; default {@link ReadFrom#LEADER}. */
+        public Builder readFrom(ReadFrom value) {
+            readFrom = value;
+            return this;
+        }
+
+        /** Sets the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any. */
+        public Builder clientRack(@Nullable String value) {
+            clientRack = value;
+            return this;
+        }
+
         /**
          * Validates the values and returns the configuration.
          *
@@ -261,6 +314,10 @@ public record ConsumerConfig(
             if (autoOffsetReset == null) {
                 problems.add("autoOffsetReset=null, allowed: " + List.of(OffsetReset.values()));
             }
+            if (readFrom == null) {
+                problems.add("readFrom=null, allowed: " + List.of(ReadFrom.values()));
+            }
+            checkName("clientRack", clientRack, problems);
             checkGroup(problems);
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ConsumerConfig: " + String.join("; ", problems));
@@ -277,7 +334,9 @@ public record ConsumerConfig(
                     heartbeatInterval,
                     maxPollInterval,
                     enableAutoCommit,
-                    autoCommitInterval);
+                    autoCommitInterval,
+                    readFrom,
+                    clientRack);
         }
 
         private void checkGroup(List<String> problems) {

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * the log end is not an error; the request waits. A read that is due while its connection is not writable waits for
  * that connection, and reads the log only afterwards. A read whose records are not in memory waits for a {@link
  * ColdRead load}, and is then checked again like a new one.
+ *
+ * <p>A follower serves the reads that allow it, while {@link FollowerReads} permits. It replies NOT_LEADER to any
+ * offset or epoch that it cannot serve, so that only a leader ends a consumer's position.
  */
 public final class ConsumeService {
     public static final int WAIT_MAX_MS = 60_000;
@@ -85,8 +88,12 @@ public final class ConsumeService {
         consume.omitsRecords = isInProcess && request.maxBytes() == Schema.NO_RECORDS;
         consume.skipsIfCold = isInProcess && request.maxWaitMs() == Schema.SKIP_IF_COLD;
         consume.onlyLoads = isInProcess && request.maxWaitMs() == Schema.LOAD_ONLY;
-        consume.deadlineNs = nowNs + waitMs * MILLISECOND_NS;
+        consume.allowsFollower = request.allowFollower() == 1;
+        consume.awaitsConfirmation = false;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        long waitMaxNs = partition == null || partition.leader() != null ? Long.MAX_VALUE : FollowerReads.WAIT_MAX_NS;
+        consume.waitEndNs = nowNs + Math.min(waitMs * MILLISECOND_NS, waitMaxNs);
+        consume.deadlineNs = consume.waitEndNs;
         if (partition == null) {
             replyEmpty(consume, requester, null, ErrorCode.UNKNOWN_TOPIC);
             release(consume);
@@ -315,6 +322,9 @@ public final class ConsumeService {
     /** Returns false if the read must keep waiting. */
     private boolean tryReply(ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
         PartitionLeader leader = partition.leader();
+        if (leader == null && consume.allowsFollower) {
+            return tryReplyAsFollower(consume, requester, partition, expired);
+        }
         ErrorCode code = checkEpoch(consume, partition, leader);
         if (code != ErrorCode.NONE || leader == null) {
             replyEmpty(consume, requester, partition, code);
@@ -325,9 +335,64 @@ public final class ConsumeService {
             return true;
         }
         long highWatermark = leader.highWatermark();
-        if (consume.fetchOffset < partition.log.logStartOffset()
+        return tryReplyBelow(highWatermark, consume, requester, partition, expired);
+    }
+
+    private boolean tryReplyAsFollower(
+            ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
+        FollowedPartition followed = partition.followed();
+        if (followed == null || !followed.acceptsReads()) {
+            replyEmpty(consume, requester, partition, ErrorCode.NOT_LEADER);
+            return true;
+        }
+        FollowerReads reads = followed.reads();
+        long nowNs = loads.nowNs();
+        followed.onRead(nowNs);
+        if (!reads.isConfirmed(nowNs) && nowNs < reads.confirmationDueNs()) {
+            consume.awaitsConfirmation = true;
+            setDeadline(consume, reads.confirmationDueNs());
+            return false;
+        }
+        ErrorCode code = reads.isConfirmed(nowNs) ? checkFollowerEpochs(consume, partition) : ErrorCode.NOT_LEADER;
+        if (code != ErrorCode.NONE) {
+            replyEmpty(consume, requester, partition, code);
+            return true;
+        }
+        boolean isDue = expired;
+        if (consume.awaitsConfirmation) {
+            consume.awaitsConfirmation = false;
+            setDeadline(consume, consume.waitEndNs);
+            isDue = nowNs >= consume.waitEndNs;
+        }
+        return tryReplyBelow(reads.highWatermark(), consume, requester, partition, isDue);
+    }
+
+    private void setDeadline(ParkedConsume consume, long atNs) {
+        consume.deadlineNs = atNs;
+        deadlineNs = Math.min(deadlineNs, atNs);
+    }
+
+    /** STALE_EPOCH makes the client refresh its metadata without leaving the follower. */
+    private static ErrorCode checkFollowerEpochs(ParkedConsume consume, ServedPartition partition) {
+        int epoch = partition.leaderEpoch();
+        if (Math.max(consume.leaderEpoch, consume.lastFetchedEpoch) > epoch
+                || findDivergence(consume, partition) != null) {
+            return ErrorCode.NOT_LEADER;
+        }
+        return consume.leaderEpoch == ANY_EPOCH || consume.leaderEpoch == epoch
+                ? ErrorCode.NONE
+                : ErrorCode.STALE_EPOCH;
+    }
+
+    private boolean tryReplyBelow(
+            long highWatermark,
+            ParkedConsume consume,
+            Requester requester,
+            ServedPartition partition,
+            boolean expired) {
+        if (consume.fetchOffset < partition.logStartForClients()
                 || consume.fetchOffset > partition.log.logEndOffset()) {
-            replyEmpty(consume, requester, partition, ErrorCode.OFFSET_OUT_OF_RANGE);
+            replyOutOfRange(consume, requester, partition);
             return true;
         }
         if (consume.fetchOffset < highWatermark && !consume.cold.isLoading()) {
@@ -399,7 +464,7 @@ public final class ConsumeService {
             }
         } catch (OffsetOutOfRangeException e) {
             slice.close();
-            replyEmpty(consume, requester, partition, ErrorCode.OFFSET_OUT_OF_RANGE);
+            replyOutOfRange(consume, requester, partition);
             return true;
         } catch (MissingSegmentException e) {
             slice.close();
@@ -508,6 +573,11 @@ public final class ConsumeService {
         }
     }
 
+    private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
+        ErrorCode code = partition.leader() == null ? ErrorCode.NOT_LEADER : ErrorCode.OFFSET_OUT_OF_RANGE;
+        replyEmpty(consume, requester, partition, code);
+    }
+
     private void replyEmpty(
             ParkedConsume consume, Requester requester, @Nullable ServedPartition partition, ErrorCode code) {
         encode(consume, partition, code, code == ErrorCode.NONE ? "" : code.text());
@@ -520,15 +590,15 @@ public final class ConsumeService {
     }
 
     private void encode(ParkedConsume consume, @Nullable ServedPartition partition, ErrorCode code, String message) {
-        PartitionLeader leader = partition == null ? null : partition.leader();
+        boolean hasEnd = partition != null && (partition.leader() != null || code == ErrorCode.NONE);
         EpochEnd common =
                 partition == null || code != ErrorCode.RECORDS_LOST ? null : findDivergence(consume, partition);
         writer.consumeReply()
                 .correlationId(consume.correlationId)
                 .code(code.code())
                 .leaderEpoch(partition == null ? -1 : partition.leaderEpoch())
-                .highWatermark(leader == null ? -1 : leader.endOffsetForClients())
-                .logStartOffset(partition == null ? -1 : partition.log.logStartOffset())
+                .highWatermark(partition != null && hasEnd ? partition.endOffsetForClients() : -1)
+                .logStartOffset(partition == null ? -1 : partition.logStartForClients())
                 .lostFrom(common == null ? -1 : common.endOffset())
                 .lostAfterEpoch(common == null ? Log.NO_EPOCH : common.epoch())
                 .message(message);

@@ -5,6 +5,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.ReplicaStorage;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.sbe.FetchRequestDecoder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,12 @@ final class FetchEntry {
     long cleanedOffset;
     ReplicaStorage storage = ReplicaStorage.WRITABLE;
     boolean armed;
+
+    /** Whether consumers read from the follower, so that a new high watermark completes its parked fetch. */
+    private boolean hasReaders;
+
+    /** The high watermark that a follower with readers has, or -1 if it needs a reply in any case. */
+    long knownHighWatermark = -1;
     /** Whether the entry is queued in {@link FetchSession#ready}. */
     boolean ready;
     /** Whether the entry is queued in {@link FetchSession#offsetUpdates}. */
@@ -61,6 +68,33 @@ final class FetchEntry {
     FetchEntry(FetchSession session, PartitionId id) {
         this.session = session;
         this.id = id;
+    }
+
+    /** Arms the entry with the position in a request. */
+    void onListed(FetchRequestDecoder.PartitionsDecoder listed) {
+        if (fetchOffset != listed.fetchOffset()) {
+            cold.reset();
+        }
+        if (!hasReaders || listed.fetchOffset() <= fetchOffset || listed.leaderEpoch() != leaderEpoch) {
+            // The fetch does not acknowledge a reply, so the follower may be waiting for a confirmation (R23).
+            knownHighWatermark = -1;
+        }
+        hasReaders = listed.hasReaders() == 1;
+        leaderEpoch = listed.leaderEpoch();
+        fetchOffset = listed.fetchOffset();
+        lastFetchedEpoch = listed.lastFetchedEpoch();
+        // The field is negative if the follower is too old to compact.
+        cleanedOffset = Math.max(0, listed.cleanedOffset());
+        storage = listed.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
+        armed = true;
+        stalled = storage == ReplicaStorage.FULL;
+        forgetSent();
+    }
+
+    /** Returns whether consumers at the follower wait for the leader's high watermark. */
+    boolean hasNewsForReaders() {
+        PartitionLeader leader = hasReaders && partition != null ? partition.leader() : null;
+        return leader != null && leader.highWatermark() != knownHighWatermark;
     }
 
     boolean isCatchingUp() {

@@ -29,8 +29,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * ready, so one that did not fit comes first in the next reply. An error in one does not affect the others, and
  * neither does one whose records are not in memory: it becomes ready again after its {@link ColdRead load}.
  *
- * <p>A new high watermark alone does not complete a parked fetch; it is included in the next reply. A new request
- * replaces a parked one, which gets no reply.
+ * <p>A new high watermark alone completes a parked fetch only if the follower has readers; otherwise it is included in
+ * the next reply. A new request replaces a parked one, which gets no reply.
  */
 public final class FetchService {
     public static final int REPLY_PARTITIONS_MAX = 1024;
@@ -122,18 +122,7 @@ public final class FetchService {
         session.waiting = true;
         for (FetchRequestDecoder.PartitionsDecoder p : request.partitions()) {
             FetchEntry entry = entryFor(session, p.topicIdHigh(), p.topicIdLow(), p.partition());
-            if (entry.fetchOffset != p.fetchOffset()) {
-                entry.cold.reset();
-            }
-            entry.leaderEpoch = p.leaderEpoch();
-            entry.fetchOffset = p.fetchOffset();
-            entry.lastFetchedEpoch = p.lastFetchedEpoch();
-            // The field is negative if the follower is too old to compact.
-            entry.cleanedOffset = Math.max(0, p.cleanedOffset());
-            entry.storage = p.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
-            entry.armed = true;
-            entry.stalled = entry.storage == ReplicaStorage.FULL;
-            entry.forgetSent();
+            entry.onListed(p);
             evaluate(entry, nowNs);
             session.window.onFetch(entry);
         }
@@ -195,6 +184,9 @@ public final class FetchService {
             FetchEntry entry = entries.get(i);
             if (entry.armed && entry.code == ErrorCode.NONE) {
                 entry.session.queueOffsetUpdate(entry);
+                if (entry.session.hasNewsForReaders) {
+                    serveLater(entry.session);
+                }
             }
         }
     }
@@ -356,10 +348,12 @@ public final class FetchService {
         sliceCount = 0;
         try {
             choose(session, nowNs);
-            if (chosenCount == 0 && session.unsentRounds.isEmpty() && nowNs < session.parkedUntilNs) {
+            boolean hasNews = session.hasNewsForReaders || !session.unsentRounds.isEmpty();
+            if (chosenCount == 0 && !hasNews && nowNs < session.parkedUntilNs) {
                 return false;
             }
             chooseOffsetUpdates(session);
+            session.hasNewsForReaders &= !session.offsetUpdates.isEmpty();
             session.waiting = false;
             BarrierRounds.encode(session, encode(session));
             session.connection.send(writer.buffer(), 0, writer.length(), slices, sliceCount);
@@ -552,6 +546,7 @@ public final class FetchService {
                     .tombstoneLimit(entry.sentTombstoneLimit)
                     .payloadLength(entry.payloadLength);
             entry.sentHighWatermark = highWatermark;
+            entry.knownHighWatermark = highWatermark;
             entry.sentLogStartOffset = logStartOffset;
             if (entry.payloadLength > 0) {
                 entry.sentDataAt = entry.fetchOffset;

@@ -42,6 +42,9 @@ public final class FetchSession {
     /** Whether a request is parked. */
     boolean waiting;
 
+    /** Whether {@link #offsetUpdates} has a high watermark that completes the parked request. */
+    boolean hasNewsForReaders;
+
     boolean closed;
     long correlationId;
     int maxBytes;
@@ -69,6 +72,7 @@ public final class FetchSession {
     }
 
     void queueOffsetUpdate(FetchEntry entry) {
+        hasNewsForReaders |= entry.hasNewsForReaders();
         if (!entry.offsetUpdateQueued) {
             entry.offsetUpdateQueued = true;
             offsetUpdates.addLast(entry);

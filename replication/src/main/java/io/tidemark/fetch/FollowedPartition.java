@@ -30,6 +30,7 @@ public final class FollowedPartition {
     boolean held;
 
     private Durability durability = Durability.REPLICATED;
+    private final FollowerReads reads = new FollowerReads();
 
     public FollowedPartition(PartitionId id, Log log, Object owner) {
         this.id = id;
@@ -40,6 +41,22 @@ public final class FollowedPartition {
     /** Returns the opaque object passed to the constructor. */
     public Object owner() {
         return owner;
+    }
+
+    public FollowerReads reads() {
+        return reads;
+    }
+
+    /** Returns whether consumers may read here once the leader has confirmed the replica. */
+    boolean acceptsReads() {
+        return reads.isInSync() && leader != null && leader.servesReaders();
+    }
+
+    /** Notes a consumer's read, and fetches if that needs a confirmation. */
+    void onRead(long nowNs) {
+        if (reads.onRead(nowNs) && leader != null && !backingOff) {
+            leader.enqueue(this);
+        }
     }
 
     public void setDurability(Durability required) {

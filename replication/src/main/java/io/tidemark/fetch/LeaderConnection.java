@@ -126,6 +126,12 @@ final class LeaderConnection implements ConnectionHandler {
         });
     }
 
+    /** A leader of an earlier schema version sends a new high watermark only with data or after the fetch wait. */
+    boolean servesReaders() {
+        BrokerRegistration leader = registration;
+        return leader != null && leader.schemaVersion() >= 2;
+    }
+
     boolean isUnused() {
         return partitions.size() == 0 && failedLogs.isEmpty();
     }
@@ -491,7 +497,7 @@ final class LeaderConnection implements ConnectionHandler {
         FetchRequestEncoder.PartitionsEncoder group = request.partitionsCount(count);
         for (int i = 0; i < count; i++) {
             requested.get(i).requestId = correlationId;
-            encode(group.next(), requested.get(i));
+            encode(group.next(), requested.get(i), nowNs);
         }
         FetchRequestEncoder.ForgottenEncoder forgottenGroup = request.forgottenCount(forgottenCount);
         for (int i = 0; i < forgottenCount; i++) {
@@ -535,7 +541,7 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    private static void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition) {
+    private static void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition, long nowNs) {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
         partition.requestedOffset = partition.log.logEndOffset();
@@ -548,7 +554,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
-                .hasReaders((short) 0)
+                .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);
     }
 }

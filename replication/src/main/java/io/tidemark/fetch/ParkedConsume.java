@@ -27,6 +27,14 @@ final class ParkedConsume {
     /** Whether the reply omits the records once they are in memory. */
     boolean onlyLoads;
 
+    boolean allowsFollower;
+
+    /** When the requested wait ends. */
+    long waitEndNs;
+
+    /** Whether the read waits for the leader to confirm this follower. */
+    boolean awaitsConfirmation;
+
     long deadlineNs;
     final ColdRead cold = new ColdRead();
 }

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The leader-side fetch and consume state of a partition. Owned by the progress stage. */
+/** The state for serving fetches and consumer reads of a partition. Owned by the progress stage. */
 public final class ServedPartition {
     /** How long pages that were just read or written are assumed to stay in memory. */
     private static final long RECENT_NS = 1_000_000_000L;
@@ -26,6 +26,7 @@ public final class ServedPartition {
     final ArrayList<ParkedConsume> parked = new ArrayList<>(0);
 
     private @Nullable PartitionLeader leader;
+    private @Nullable FollowedPartition followed;
     private int leaderEpoch = -1;
     /** Everything from this offset on was read or appended at {@link #tailNs} or later. */
     private long tailOffset = Long.MAX_VALUE;
@@ -54,6 +55,7 @@ public final class ServedPartition {
     /** Starts serving. The leader must already have begun the epoch. */
     public void lead(PartitionLeader newLeader, int epoch) {
         leader = newLeader;
+        followed = null;
         tailOffset = Long.MAX_VALUE;
         followers = new FollowerOffsets(newLeader.epochStartOffset());
         leaderEpoch = epoch;
@@ -62,7 +64,33 @@ public final class ServedPartition {
     /** Stops serving and records the current epoch, or -1 if it is unknown. */
     public void resign(int epoch) {
         leader = null;
+        followed = null;
         leaderEpoch = epoch;
+    }
+
+    /** Lets consumers read from this broker as a follower, until the next change of role. */
+    public void follow(FollowedPartition source) {
+        followed = source;
+    }
+
+    /** Returns null unless this broker is a follower. */
+    @Nullable
+    FollowedPartition followed() {
+        return followed;
+    }
+
+    /** A follower hides what its leader has deleted. */
+    long logStartForClients() {
+        return Math.max(
+                log.logStartOffset(), followed == null ? 0 : followed.reads().leaderLogStartOffset());
+    }
+
+    /** Returns the high watermark that replies may report, or -1. */
+    long endOffsetForClients() {
+        if (leader != null) {
+            return leader.endOffsetForClients();
+        }
+        return followed == null ? -1 : followed.reads().highWatermark();
     }
 
     /** Returns null unless this broker is the leader. */

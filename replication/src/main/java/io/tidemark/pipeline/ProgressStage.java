@@ -216,6 +216,11 @@ final class ProgressStage {
             partition.highWatermark =
                     follower.onLeaderHighWatermark(event.highWatermark, partition.log.logStartOffset());
             RecordDeletion.follow(partition, event.logStartOffset);
+            partition
+                    .followed
+                    .reads()
+                    .onReply(partition.highWatermark, event.highWatermark, event.logStartOffset, nowNs);
+            consumes.onHighWatermark(partition.served);
         }
         markChanged(partition);
     }
@@ -225,6 +230,7 @@ final class ProgressStage {
         PartitionFollower follower = partition == null ? null : partition.follower;
         if (partition != null && follower != null && event.code == ErrorCode.NONE) {
             follower.onTruncated(partition.log.logStartOffset(), partition.log.logEndOffset());
+            partition.followed.reads().reset();
             partition.highWatermark = follower.highWatermark();
             markChanged(partition);
         }
@@ -238,6 +244,7 @@ final class ProgressStage {
         }
         PartitionState before = partition.state;
         partition.state = state;
+        partition.followed.reads().setInSync(state.isInIsr(partition.self.broker(), partition.self.incarnation()));
         markChanged(partition);
         if (event.roleChanged) {
             beginRole(partition, event.role, state);
@@ -280,6 +287,8 @@ final class ProgressStage {
             partition.follower = follower;
             partition.highWatermark = follower.highWatermark();
             partition.followed.setDurability(state.durability());
+            partition.followed.reads().reset();
+            partition.served.follow(partition.followed);
             fetcher.follow(partition.followed, state.leader().broker(), state.leaderEpoch(), nowNs);
         } else {
             fetcher.unfollow(partition.followed);

@@ -69,6 +69,7 @@ public final class BrokerConnection implements ConnectionHandler {
     private long peerIncarnation;
     private int peerVersion;
     private int batchBytesMax;
+    private boolean isEmbedded;
     private boolean paused;
     private boolean dirty;
     private boolean silent;
@@ -144,6 +145,11 @@ public final class BrokerConnection implements ConnectionHandler {
     /** Returns the size above which this broker is certain to reject a batch. Known after the handshake. */
     public int batchBytesMax() {
         return batchBytesMax;
+    }
+
+    /** Returns the peer's broker id if a handshake has found it in this process, and otherwise -1. */
+    int embeddedBroker() {
+        return isEmbedded ? peerId : -1;
     }
 
     int lane() {
@@ -399,6 +405,7 @@ public final class BrokerConnection implements ConnectionHandler {
         }
         cluster.onPrincipal(reply.message());
         peerId = reply.brokerId();
+        isEmbedded = connection != null && connection.isInProcess();
         peerIncarnation = reply.incarnation();
         peerVersion = reply.actingVersion();
         final boolean hasLimit = reply.batchBytesMax() > 0;

@@ -63,6 +63,16 @@ public final class BrokerConnections {
         return connection;
     }
 
+    /** Returns the id of the broker that this client is embedded in, or -1. */
+    int embeddedBroker() {
+        for (BrokerConnection connection : connections.values()) {
+            if (connection.embeddedBroker() >= 0) {
+                return connection.embeddedBroker();
+            }
+        }
+        return -1;
+    }
+
     public ClusterBinding cluster() {
         return cluster;
     }

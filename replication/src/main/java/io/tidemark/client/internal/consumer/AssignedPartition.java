@@ -3,6 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.agent.FollowerRoute;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.log.TopicPartition;
 import java.util.List;
@@ -60,6 +61,7 @@ final class AssignedPartition {
 
     // Client thread only.
     private final LeaderRoute fetchRoute = LeaderRoute.forReads();
+    private @Nullable FollowerRoute fetchFollower;
     private int fetchGeneration;
     private long fetchOffset;
     private int fetchRequests;
@@ -163,7 +165,7 @@ final class AssignedPartition {
         publishedPosition.setRelease(position);
     }
 
-    /** Sets the leader's high watermark, or -1 if it is unknown. */
+    /** Sets the high watermark of the replica that is read, or -1 if it is unknown. */
     void fetchedHighWatermark(long offset) {
         highWatermark.setRelease(offset);
     }
@@ -403,6 +405,13 @@ final class AssignedPartition {
 
     int fetchGeneration() {
         return fetchGeneration;
+    }
+
+    FollowerRoute fetchFollower(@Nullable String rack) {
+        if (fetchFollower == null) {
+            fetchFollower = new FollowerRoute(rack);
+        }
+        return fetchFollower;
     }
 
     LeaderRoute fetchRoute() {

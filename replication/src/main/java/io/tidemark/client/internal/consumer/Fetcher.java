@@ -2,6 +2,7 @@ package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.ReadFrom;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
@@ -20,7 +21,6 @@ import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
-import io.tidemark.text.LogText;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
@@ -34,8 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Fetches for one consumer, with one request in flight and at most {@link #CHUNKS_MAX} unconsumed replies per
@@ -49,10 +47,6 @@ final class Fetcher {
     /** Chunks per partition that are fetched ahead of the consumer. */
     static final int CHUNKS_MAX = 2;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
-    private static final String NO_REPLY = "no reply";
-    private static final long STALLED_NS = 5_000_000_000L;
-    private static final long WARN_NS = 10_000_000_000L;
     private static final long REJECTION_INTERVAL_NS = 1_000_000_000L;
     private static final long WAIT_MAX_NS = 60_000_000_000L;
     private static final long RETRY_PAUSE_NS = 20_000_000L;
@@ -65,12 +59,16 @@ final class Fetcher {
     /** A longer poll counts as overdue, so that it cannot hide a silent leader. */
     private static final long EXPECTED_WAIT_MAX_NS = 2_000_000_000L;
 
+    /** A follower holds a read for at most this long, whatever the requested wait. */
+    private static final long FOLLOWER_WAIT_NS = 1_000_000_000L;
+
     private final ConsumerConfig config;
     private final ClientAgent.Context context;
     private final ChunkQueue chunks;
     private final PrefetchShare share;
     private final BatchDecoder.Slot decoders;
     private final ReadReservations reservations;
+    private final FetchWarnings warnings;
     private final long maxWaitNs;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
@@ -78,8 +76,6 @@ final class Fetcher {
     private volatile List<AssignedPartition> partitions = List.of();
     private long nowNs;
     private long detachAtNs;
-    private long warnAtNs;
-    private String lastFailure = NO_REPLY;
     private long reportRejectionAtNs;
     private long idleNs = FOREVER_NS;
 
@@ -98,7 +94,7 @@ final class Fetcher {
         this.decoders = new BatchDecoder.Slot(share.budget());
         this.reservations = new ReadReservations(share);
         this.detachAtNs = context.clock().nanoTime();
-        this.warnAtNs = detachAtNs;
+        this.warnings = new FetchWarnings(config, context);
         this.reportRejectionAtNs = detachAtNs;
         this.maxWaitNs = Math.max(0, Math.min(WAIT_MAX_NS, TimeUnit.NANOSECONDS.convert(config.fetchMaxWait())));
     }
@@ -136,7 +132,7 @@ final class Fetcher {
             detachAtNs = Deadlines.after(now, LEASE_IDLE_NS);
             chunks.detachIdle();
             decoders.dropIfIdle();
-            warnIfStalled();
+            warnings.warnIfStalled(partitions, maxWaitNs, now);
         }
         reservations.expire(now);
         final List<AssignedPartition> all = partitions;
@@ -205,32 +201,6 @@ final class Fetcher {
         }
     }
 
-    private void warnIfStalled() {
-        if (!Deadlines.passed(nowNs, warnAtNs)) {
-            return;
-        }
-        final List<AssignedPartition> stalled = partitions.stream()
-                .filter(partition ->
-                        partition.fetchStalledNs(nowNs, maxWaitNs) >= Math.min(STALLED_NS, context.requestTimeoutNs()))
-                .toList();
-        if (!stalled.isEmpty()) {
-            warnAtNs = Deadlines.after(nowNs, WARN_NS);
-            final AssignedPartition first = stalled.get(0);
-            LOG.warn(
-                    "the consumer cannot read and keeps trying: topic={}, partition={}, stalledPartitions={},"
-                            + " stalledMs={}, lastFailure={}; check that brokers are running and reachable{}",
-                    first.topic(),
-                    first.partition(),
-                    stalled.size(),
-                    TimeUnit.NANOSECONDS.toMillis(first.fetchStalledNs(nowNs, 0)),
-                    first.wantsCommittedOffset()
-                            ? "the committed offset is not available"
-                            : LogText.escape(lastFailure),
-                    LogText.escape(context.agent().cluster().warning()));
-            lastFailure = NO_REPLY;
-        }
-    }
-
     private boolean fetch(AssignedPartition partition) {
         if (context.metadata().isDenied(partition.topic())) {
             context.metadata().refresh();
@@ -238,14 +208,20 @@ final class Fetcher {
             return false;
         }
         final LeaderRoute route = partition.fetchRoute();
-        final BrokerConnection connection =
+        final BrokerConnection leader =
                 route.find(context.metadata().view(), context.connections(), partition.topic(), partition.partition());
+        final BrokerConnection follower = config.readFrom() == ReadFrom.NEAREST && partition.fetchOffset() >= 0
+                ? partition
+                        .fetchFollower(config.clientRack())
+                        .find(context, partition.topic(), partition.partition(), nowNs)
+                : null;
+        final BrokerConnection connection = follower == null ? leader : follower;
         final UUID topicId = route.topicId();
         if (!checkPosition(partition, topicId)) {
             return false;
         }
         if (connection == null || topicId == null || !connection.readyOrConnect(nowNs)) {
-            lastFailure = connection == null ? "no leader" : connection.lastFailure();
+            warnings.onFailure(connection == null ? "no leader" : connection.lastFailure());
             reportRejection(partition, context.connections().authenticationFailure(connection, nowNs));
             context.metadata().refresh();
             return false;
@@ -269,7 +245,7 @@ final class Fetcher {
             partition.fetchPostponed();
             return false;
         }
-        send(new Request(partition, maxBytes), connection, topicId, cost);
+        send(new Request(partition, maxBytes, follower != null), connection, topicId, cost);
         return true;
     }
 
@@ -293,6 +269,7 @@ final class Fetcher {
                     .leaderEpoch(route.leaderEpoch())
                     .fetchOffset(partition.fetchOffset())
                     .maxBytes(request.maxBytes)
+                    .allowFollower((short) (request.isToFollower ? 1 : 0))
                     .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
                     .lastFetchedEpoch(partition.fetchedEpochs().last());
         }
@@ -406,7 +383,11 @@ final class Fetcher {
             partition.fetchedHighWatermark(reply.highWatermark());
             partition.fetchHasBacklog(frame.payloadLength() > 0 || frame.lease() != null);
         }
-        if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
+        if (request.isToFollower && code != ErrorCode.NONE && code != ErrorCode.STALE_EPOCH) {
+            // The leader decides whether the error is the consumer's.
+            request.leaveFollower(false);
+            onError(partition, ErrorCode.NOT_LEADER, reply.message());
+        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
             onDiverged(partition, partition.fetchedEpochs().lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
@@ -458,13 +439,13 @@ final class Fetcher {
         } catch (InvalidBatchException | InternalError e) {
             // An InternalError is how the JVM reports an I/O error on a mapped segment.
             chunk.release();
-            onError(partition, ErrorCode.CORRUPT_BATCH, String.valueOf(e.getMessage()));
+            request.onCorrupt(String.valueOf(e.getMessage()));
             return;
         }
         if (next <= partition.fetchOffset()) {
             // A valid reply must extend past the fetch offset.
             chunk.release();
-            onError(partition, ErrorCode.CORRUPT_BATCH, "batches end at offset " + next);
+            request.onCorrupt("batches end at offset " + next);
             return;
         }
         share.onChunkAdded();
@@ -507,7 +488,7 @@ final class Fetcher {
         // INTERNAL comes from a failed lane, whose partitions move to other brokers.
         if (code.retriable() || code == ErrorCode.INTERNAL) {
             context.metadata().refresh();
-            lastFailure = code + ": " + text;
+            warnings.onFailure(code + ": " + text);
             context.agent().metrics().onFetchRetried();
             partition.fetchLater(
                     Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
@@ -557,6 +538,7 @@ final class Fetcher {
         private final int generation;
         private final boolean resolve;
         private final int maxBytes;
+        private final boolean isToFollower;
         private final long sentNs = nowNs;
         private ReadReservations.@Nullable Reservation reservation;
 
@@ -565,12 +547,25 @@ final class Fetcher {
 
         private boolean hasEnded;
         private boolean isCurrent;
+        private boolean isOverdue;
 
-        Request(AssignedPartition partition, int maxBytes) {
+        Request(AssignedPartition partition, int maxBytes, boolean isToFollower) {
             this.partition = partition;
             this.generation = partition.fetchGeneration();
             this.resolve = partition.fetchOffset() < 0;
             this.maxBytes = maxBytes;
+            this.isToFollower = isToFollower;
+        }
+
+        void leaveFollower(boolean wasSilent) {
+            if (isToFollower) {
+                partition.fetchFollower(config.clientRack()).avoid(wasSilent, nowNs);
+            }
+        }
+
+        void onCorrupt(String text) {
+            leaveFollower(false);
+            onError(partition, isToFollower ? ErrorCode.NOT_LEADER : ErrorCode.CORRUPT_BATCH, text);
         }
 
         /** Returns false if a seek has abandoned the request. */
@@ -597,17 +592,22 @@ final class Fetcher {
 
         @Override
         public long expectedWaitNs() {
+            if (isToFollower) {
+                return FOLLOWER_WAIT_NS;
+            }
             return resolve ? 0 : Math.min(EXPECTED_WAIT_MAX_NS, maxWaitNs);
         }
 
         @Override
         public boolean hasMovedFrom(HostPort address) {
-            return context.metadata().isLedElsewhere(partition.topic(), partition.partition(), address);
+            isOverdue = true;
+            return isToFollower || context.metadata().isLedElsewhere(partition.topic(), partition.partition(), address);
         }
 
         @Override
         public void onLost(String reason) {
             if (end()) {
+                leaveFollower(isOverdue);
                 onError(partition, ErrorCode.REQUEST_TIMED_OUT, reason);
             }
         }
