@@ -18,6 +18,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark. Session id
  * 0 in the reply declines fetch sessions.
  *
+ * <p>A follower serves only consumers in its own rack, and a leader sends those of other racks to {@link ReadReplicas}.
+ *
  * <p>If the reply budget has no room for a Fetch to wait, it returns at once, and an empty reply has a throttle time.
  */
 final class FetchHandler implements ApiHandler<FetchRequestData> {
@@ -39,9 +41,7 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
             call.reply(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
             return;
         }
-        ClientSession session = call.session();
-        FetchState state =
-                session.state(FetchState.class, () -> new FetchState(new PartitionRequests(broker, session)));
+        FetchState state = FetchState.of(broker, call.session());
         long count = 0;
         for (FetchTopic wanted : request.topics()) {
             count += wanted.partitions().size();
@@ -58,6 +58,9 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
         }
         call.retain(count * PARTITION_BYTES);
         Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
+        String rack = request.rackId();
+        boolean isInRack = !rack.isEmpty() && rack.equals(broker.config().rack());
+        state.requests().allowFollower(isInRack);
         boolean hasError = false;
         for (FetchTopic wanted : request.topics()) {
             RequestedTopic topic = RequestedTopic.resolve(broker, call, Right.READ, wanted.topic());
@@ -78,6 +81,9 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
                 }
             }
         }
+        if (!rack.isEmpty() && !isInRack) {
+            partitions.values().forEach(partition -> redirect(partition, rack, state));
+        }
         int waitMs = hasError || partitions.isEmpty() ? 0 : request.maxWaitMs();
         if (waitMs > 0 && memory.wouldBeOverShare(bytes)) {
             memory.countRejection();
@@ -85,5 +91,14 @@ final class FetchHandler implements ApiHandler<FetchRequestData> {
             waitMs = 0;
         }
         new PendingFetch(request, call, response, partitions, state).start(waitMs);
+    }
+
+    private void redirect(FetchedPartition partition, String rack, FetchState state) {
+        int follower = ReadReplicas.inRack(broker.image(), broker.config().brokerId(), partition.id(), rack);
+        if (follower != ReadReplicas.NONE
+                && state.replicas()
+                        .tryRedirect(partition.id(), partition.position().offset(), broker.nowNs())) {
+            partition.redirectTo(follower);
+        }
     }
 }

@@ -30,6 +30,7 @@ final class FetchState implements ClientSession.State {
     record Offsets(int leaderEpoch, long logStart, long highWatermark) {}
 
     private final PartitionRequests requests;
+    private final ReadReplicas replicas;
     private final Map<PartitionId, Offsets> watches = new HashMap<>();
     private final Set<PartitionId> loading = new HashSet<>();
     private final Set<PartitionId> loaded = new LinkedHashSet<>();
@@ -37,8 +38,17 @@ final class FetchState implements ClientSession.State {
     private @Nullable PartitionId firstSkipped;
     private boolean wasDeferred;
 
-    FetchState(PartitionRequests requests) {
-        this.requests = requests;
+    private FetchState(BrokerView broker, ClientSession session) {
+        this.requests = new PartitionRequests(broker, session);
+        this.replicas = new ReadReplicas(broker.nowNs());
+    }
+
+    static FetchState of(BrokerView broker, ClientSession session) {
+        return session.state(FetchState.class, () -> new FetchState(broker, session));
+    }
+
+    ReadReplicas replicas() {
+        return replicas;
     }
 
     PartitionRequests requests() {

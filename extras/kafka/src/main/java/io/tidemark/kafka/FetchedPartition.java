@@ -28,6 +28,7 @@ final class FetchedPartition {
     private @Nullable Offsets offsets;
     private boolean isReading;
     private boolean skipsIfCold;
+    private int preferredReplica = ReadReplicas.NONE;
 
     FetchedPartition(PartitionId id, FetchPartition request, PartitionData result, KafkaCall call) {
         this.id = id;
@@ -42,6 +43,11 @@ final class FetchedPartition {
         return id;
     }
 
+    /** Makes the reply name a follower instead of having records, if the position is valid at this leader. */
+    void redirectTo(int follower) {
+        preferredReplica = follower;
+    }
+
     int remainingBytes() {
         return Math.max(0, maxBytes - records.sizeInBytes());
     }
@@ -50,7 +56,7 @@ final class FetchedPartition {
         return isReading;
     }
 
-    /** Returns null if the latest read failed. */
+    /** Returns null if the latest read failed or ended in a redirect. The reply is then due. */
     @Nullable
     Offsets offsets() {
         return offsets;
@@ -68,6 +74,7 @@ final class FetchedPartition {
     /** Takes the reply from a watch, and returns false unless a read would give the same. */
     boolean replyFrom(@Nullable Offsets watched) {
         if (watched == null
+                || preferredReplica != ReadReplicas.NONE
                 || position.offset() != watched.highWatermark()
                 || !matches(position.leaderEpoch(), watched)
                 || !matches(position.lastFetchedEpoch(), watched)) {
@@ -91,7 +98,8 @@ final class FetchedPartition {
     }
 
     /** Reads without waiting for new records. Waits for the disk only if the partition has just been loaded. */
-    void read(FetchState state, int limit, Runnable onRead) {
+    void read(FetchState state, int room, Runnable onRead) {
+        int limit = preferredReplica == ReadReplicas.NONE ? room : Schema.NO_RECORDS;
         isReading = true;
         skipsIfCold = limit != Schema.NO_RECORDS && !state.takeLoaded(id);
         state.requests().consume(id, position, limit, skipsIfCold ? Schema.SKIP_IF_COLD : 0, (reply, frame) -> {
@@ -105,7 +113,10 @@ final class FetchedPartition {
         ErrorCode code = ErrorCode.of(reply.code());
         setOffsets(new Offsets(reply.leaderEpoch(), reply.logStartOffset(), reply.highWatermark()));
         if (code == ErrorCode.NONE && reply.highWatermark() >= 0) {
-            if (lease != null) {
+            if (preferredReplica != ReadReplicas.NONE) {
+                result.setPreferredReadReplica(preferredReplica);
+                offsets = null;
+            } else if (lease != null) {
                 lease.transferTo(read);
             }
             return;

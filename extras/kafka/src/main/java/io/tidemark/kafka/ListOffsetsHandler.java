@@ -2,9 +2,12 @@ package io.tidemark.kafka;
 
 import static io.tidemark.kafka.PartitionRequests.UNSET;
 
+import io.tidemark.image.BrokerRegistration;
+import io.tidemark.image.ClusterImage;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.HashSet;
 import java.util.Set;
@@ -20,6 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
+    private static final long FORWARD_TIMEOUT_MS = 5_000;
     private static final int LEADER_EPOCH_SINCE = 4;
     private static final int OFFSET_NOT_AVAILABLE_SINCE = 5;
 
@@ -54,12 +58,49 @@ final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestData> {
                     gathered.add();
                     requests.offsets(id, partition.currentLeaderEpoch(), Math.max(UNSET, timestamp), UNSET, reply -> {
                         fill(result, timestamp, reply, call.version());
+                        if (reply.code() == ErrorCode.NOT_LEADER.code()) {
+                            askLeader(id, partition, result, call, gathered);
+                        }
                         gathered.done();
                     });
                 }
             }
         }
         gathered.done();
+    }
+
+    /** Versions of librdkafka ask the follower that they read from, and retry there for as long as it rejects them. */
+    private void askLeader(
+            PartitionId id,
+            ListOffsetsPartition wanted,
+            ListOffsetsPartitionResponse result,
+            KafkaCall call,
+            GatheredReply gathered) {
+        ClusterImage image = broker.image();
+        BrokerRegistration leader = image.partition(id)
+                .map(known -> image.brokers().get(known.state().leader().broker()))
+                .orElse(null);
+        if (leader == null
+                || leader.schemaVersion() == 0
+                || !FetchState.of(broker, call.session()).requests().allowsFollower()) {
+            return;
+        }
+        MessageWriter request = PartitionRequests.encodeOffsets(
+                broker.writer(), id, wanted.currentLeaderEpoch(), Math.max(UNSET, wanted.timestamp()), UNSET);
+        gathered.add();
+        call.session()
+                .sendAsBroker(
+                        leader,
+                        BrokerView.laneOn(leader, id),
+                        request,
+                        FORWARD_TIMEOUT_MS,
+                        frame -> {
+                            OffsetsReplyDecoder reply = broker.reader()
+                                    .offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+                            fill(result.setErrorCode(Errors.NONE.code()), wanted.timestamp(), reply, call.version());
+                            gathered.done();
+                        },
+                        gathered::done);
     }
 
     private static void fill(

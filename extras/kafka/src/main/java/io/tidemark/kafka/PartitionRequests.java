@@ -20,6 +20,7 @@ final class PartitionRequests {
 
     private final BrokerView broker;
     private final ClientSession session;
+    private boolean allowsFollower;
 
     PartitionRequests(BrokerView broker, ClientSession session) {
         this.broker = broker;
@@ -52,6 +53,15 @@ final class PartitionRequests {
                         broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength())));
     }
 
+    /** Sets whether later reads may be served by this broker as a follower. */
+    void allowFollower(boolean allows) {
+        allowsFollower = allows;
+    }
+
+    boolean allowsFollower() {
+        return allowsFollower;
+    }
+
     void consume(
             PartitionId id,
             Position from,
@@ -66,6 +76,7 @@ final class PartitionRequests {
                 .leaderEpoch(from.leaderEpoch())
                 .fetchOffset(from.offset())
                 .lastFetchedEpoch(from.lastFetchedEpoch())
+                .allowFollower((short) (allowsFollower ? 1 : 0))
                 .maxBytes(maxBytes)
                 .maxWaitMs(maxWaitMs);
         send(
