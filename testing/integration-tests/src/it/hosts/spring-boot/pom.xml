@@ -9,8 +9,14 @@
     <version>1</version>
   </parent>
   <artifactId>spring-boot-host</artifactId>
+  <packaging>pom</packaging>
+  <!-- The modules build the same sources with each version of Spring Boot. -->
+  <modules>
+    <module>boot3</module>
+    <module>boot4</module>
+  </modules>
   <properties>
-    <spring-boot.version>3.5.7</spring-boot.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -31,7 +37,11 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-replication</artifactId>
+      <artifactId>tidemark-spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-kafka</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -45,8 +55,22 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webflux</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+    </dependency>
   </dependencies>
   <build>
+    <sourceDirectory>../src/main/java</sourceDirectory>
+    <resources>
+      <resource>
+        <directory>../src/main/resources</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.springframework.boot</groupId>

@@ -99,12 +99,54 @@ final class PackagingIT {
         SERVERS.forEach(server -> assertTrue(server.awaitEnd(TIMEOUT), server::tail));
     }
 
-    @Test
-    void shouldRunInASpringBootFatJar() throws Exception {
-        String output = runWithEachBackEnd("boot", "-jar", HOSTS + "/spring-boot/target/host.jar");
+    @ParameterizedTest
+    @CsvSource({"boot3, 4.1.", "boot4, 4.2."})
+    void shouldRunInASpringBootFatJar(String host, String netty) throws Exception {
+        String output = runWithEachBackEnd(
+                host,
+                "-Xmx128m",
+                "-Dtidemark.data-directory=" + directory.resolve(host),
+                "-jar",
+                HOSTS + "/spring-boot/" + host + "/target/host.jar");
 
-        assertTrue(output.contains("host netty=4.1."), output);
+        assertTrue(output.contains("host netty=" + netty), output);
         assertNativeEpoll("host", output);
+        for (String line : List.of(
+                "\"state\":\"RUNNING\"",
+                "\"name\":\"tidemark.broker.running\"",
+                "listener received from @PostConstruct",
+                "request during shutdown: offset=1",
+                "sent from @PreDestroy: offset=2")) {
+            assertTrue(output.contains(line), () -> line + " is missing:\n" + output);
+        }
+    }
+
+    /** Only {@code -jar} reads the flag from the manifest. */
+    @Test
+    void shouldNameTheMissingFlagInSpringBoot() throws Exception {
+        String output = run(
+                List.of(
+                        JDK + "/bin/java",
+                        "-XX:TieredStopAtLevel=1",
+                        "-Dtidemark.data-directory=" + directory.resolve("no-flag"),
+                        "-Dspring.main.web-application-type=none",
+                        "--class-path=" + HOSTS + "/spring-boot/boot4/target/host.jar",
+                        "org.springframework.boot.loader.launch.JarLauncher"),
+                1);
+
+        assertTrue(output.contains("Pass --add-exports java.base/jdk.internal.misc=ALL-UNNAMED"), output);
+        assertFalse(output.contains("\tat "), output);
+    }
+
+    @Test
+    void shouldPackageTheStartersIdeMetadata() throws IOException {
+        try (ZipFile jar = new ZipFile(
+                "../../extras/spring-boot-starter/target/tidemark-spring-boot-starter-" + VERSION + ".jar")) {
+            ZipEntry metadata = jar.getEntry("META-INF/spring-configuration-metadata.json");
+
+            assertTrue(new String(jar.getInputStream(metadata).readAllBytes(), ISO_8859_1)
+                    .contains("tidemark.data-directory"));
+        }
     }
 
     @Test
@@ -246,8 +288,12 @@ final class PackagingIT {
         assertEquals(supported, output.contains(owner + " epoll=true"), output);
     }
 
-    /** Returns the command's output, and fails unless it exits with 0. */
     private static String run(List<String> command) throws Exception {
+        return run(command, 0);
+    }
+
+    /** Returns the command's output, and fails unless it exits with the status. */
+    private static String run(List<String> command, int status) throws Exception {
         Path log = Files.createTempFile(directory, "output", ".log");
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
@@ -259,7 +305,7 @@ final class PackagingIT {
             boolean ended = process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             String output = Files.readString(log);
             assertTrue(ended, () -> command + " timed out:\n" + output);
-            assertEquals(0, process.exitValue(), () -> command + " failed:\n" + output);
+            assertEquals(status, process.exitValue(), () -> command + " failed:\n" + output);
             return output;
         } finally {
             process.destroyForcibly();
