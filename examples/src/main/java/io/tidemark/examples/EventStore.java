@@ -32,7 +32,7 @@ public final class EventStore implements AutoCloseable {
 
     /** Applies all committed events and returns their sum. */
     long balance() {
-        long end = Objects.requireNonNull(consumer.endOffsets(List.of(ACCOUNT)).get(ACCOUNT));
+        long end = Objects.requireNonNull(consumer.readBarrier(List.of(ACCOUNT)).get(ACCOUNT));
         while (consumer.position(ACCOUNT) < end && !Thread.currentThread().isInterrupted()) {
             for (ConsumedRecord event : consumer.poll(Duration.ofMillis(100))) {
                 balance += Long.parseLong(new String(event.value(), UTF_8));

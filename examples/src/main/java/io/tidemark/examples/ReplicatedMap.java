@@ -39,7 +39,7 @@ public final class ReplicatedMap implements AutoCloseable {
 
     /** Returns the entries, including every write that any instance completed before this call. */
     Map<String, String> read() {
-        consumer.endOffsets(consumer.assignment()).forEach((partition, end) -> {
+        consumer.readBarrier(consumer.assignment()).forEach((partition, end) -> {
             // Compare positions, because compaction may have removed the record just below the end.
             while (consumer.position(partition) < end && !Thread.currentThread().isInterrupted()) {
                 consumer.poll(Duration.ofMillis(100)).forEach(this::apply);
