@@ -142,6 +142,9 @@ final class SimRun {
         if (seed % 10 == 9) {
             new ConditionalWriters(cluster, cluster.clients().get(0)).work(new SplittableRandom(seed));
         }
+        if (seed % 10 == 9 || seed % 20 == 12 || seed % 20 == 15) {
+            BarrierReader.work(cluster, new SplittableRandom(seed ^ 0x5eedba22L));
+        }
         if (hasEmbeddedClients) {
             cluster.hosts().enable();
         }

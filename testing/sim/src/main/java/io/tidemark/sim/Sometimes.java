@@ -80,6 +80,7 @@ final class Sometimes {
         "power failed",
         "power failed everywhere at once",
         "power failure lost records",
+        "read barrier after a leader change",
         "record rejected below min ISR",
         "unclean election",
         "records removed by compaction",

@@ -1,0 +1,84 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Checks.assertEquals;
+import static io.tidemark.sim.Checks.assertTrue;
+import static io.tidemark.sim.Scenario.SECOND_NS;
+
+import java.util.concurrent.CompletableFuture;
+
+/** Read barriers across leader changes (R22). {@link BarrierReader} checks each result. */
+final class BarrierScenarios {
+    private static long await(Scenario scenario, CompletableFuture<Long> barrier) {
+        scenario.await("a read barrier ends", barrier::isDone);
+        return barrier.join();
+    }
+
+    // A second client reaches only the old leader, which has its lease and hears of no election.
+    @Setup(silenceMs = 500)
+    void shouldGiveNoBarrierAtALeaderThatWasReplacedWithinItsLease(Scenario scenario) {
+        scenario.leadBesideTheController();
+        SimBroker old = scenario.leader();
+        SimClient stale = scenario.cluster.addClient();
+        scenario.await("the second client knows the topic", stale::knowsTopic);
+        stale.open();
+        BarrierReader reader = new BarrierReader(scenario.cluster, stale);
+        scenario.commit(3);
+        assertEquals(3L, await(scenario, reader.read(0)));
+
+        for (int i = 0; i < 2; i++) {
+            scenario.cluster.network().cut(stale.machine.host, scenario.replica(i, old).machine.host);
+        }
+        scenario.cutClientBothWays(old);
+        scenario.isolate(old);
+        scenario.cutFromCoordination(old);
+        scenario.commit(3);
+        assertTrue(scenario.log(old).role.equals("LEADER") && scenario.leader() != old);
+        CompletableFuture<Long> barrier = reader.read(0);
+        scenario.runFor(SECOND_NS / 2);
+        Scenario.demand("I-22", !barrier.isDone(), "the barrier waits");
+
+        scenario.healCoordination(old);
+        for (int i = 0; i < 2; i++) {
+            scenario.cluster.network().heal(stale.machine.host, scenario.replica(i, old).machine.host);
+        }
+        assertEquals(6L, await(scenario, barrier));
+    }
+
+    // The followers do not have the last high watermark when the leader dies, and cannot reach each other.
+    @Setup(brokers = 4)
+    void shouldCoverRecordsAboveTheHighWatermarkOfANewLeader(Scenario scenario) {
+        BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
+        scenario.awaitFreeController();
+        SimBroker old = scenario.leader();
+        SimBroker one = scenario.replica(0, old);
+        SimBroker other = scenario.replica(1, old);
+        History.Sent sent = scenario.send(1)[0];
+        scenario.stepUntil("an acknowledgement", () -> sent.outcome == History.Outcome.OK);
+        scenario.cut(one, other);
+        scenario.kill(old);
+        assertEquals(0L, scenario.log(scenario.awaitOtherLeader(old)).highWatermark);
+        CompletableFuture<Long> barrier = reader.read(0);
+        scenario.runFor(SECOND_NS / 2);
+        scenario.heal(one, other);
+        scenario.runFor(SECOND_NS / 4);
+        assertEquals(1L, await(scenario, barrier));
+    }
+
+    @Setup(fsynced = true)
+    void shouldRepeatABarrierAtTheNewLeader(Scenario scenario) {
+        BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
+        scenario.commit(3);
+        scenario.kill(scenario.leader());
+        assertEquals(3L, await(scenario, reader.read(0)));
+    }
+
+    void shouldResumeBarriersAfterAnIsolatedLeaderIsReplaced(Scenario scenario) {
+        BarrierReader reader = new BarrierReader(scenario.cluster, scenario.client);
+        scenario.leadBesideTheController();
+        scenario.commit(3);
+        scenario.isolate(scenario.leader());
+        assertEquals(-1L, await(scenario, reader.read(0)));
+        scenario.commit(3);
+        assertEquals(6L, await(scenario, reader.read(0)));
+    }
+}
