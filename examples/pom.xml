@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-examples</artifactId>
   <name>Tidemark examples</name>
-  <description>A work queue, an event store and a replicated map</description>
+  <description>A work queue, an event store, a replicated map and an inventory service</description>
   <properties>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -22,6 +22,20 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-statemachine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-coordination-zk</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>${jackson.version}</version>
     </dependency>
     <!-- log-storage logs through System.Logger. -->
     <dependency>
@@ -35,6 +49,24 @@
       <scope>runtime</scope>
     </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- A profile, so that examples/run does not build the simulator. -->
+      <id>test-dependencies</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-sim</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
   <build>
     <plugins>
       <plugin>

@@ -6,6 +6,8 @@
       <pattern>%level %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
+  <!-- ZooKeeper logs an error for each member that stops. -->
+  <logger name="org.apache.zookeeper" level="OFF"/>
   <!-- Use INFO to watch the failover. -->
   <root level="ERROR">
     <appender-ref ref="stderr"/>

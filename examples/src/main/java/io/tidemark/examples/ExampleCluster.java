@@ -78,6 +78,10 @@ final class ExampleCluster implements AutoCloseable {
         brokers.forEach(Broker::abort);
         connections.forEach(Coordination::close);
         store.close();
+        delete(directory);
+    }
+
+    static void delete(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

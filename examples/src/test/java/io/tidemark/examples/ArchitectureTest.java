@@ -22,6 +22,8 @@ final class ArchitectureTest {
                     "io.tidemark.client",
                     "io.tidemark.log",
                     "io.tidemark.metrics",
+                    "io.tidemark.statemachine",
+                    "com.fasterxml.jackson..",
                     "io.tidemark.coordination..");
 
     private ArchitectureTest() {}

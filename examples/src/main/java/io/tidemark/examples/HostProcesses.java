@@ -1,0 +1,117 @@
+package io.tidemark.examples;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+
+/** Three {@link InventoryHost} processes on loopback, with the ids 1 to 3 and a temporary directory. Thread-safe. */
+final class HostProcesses implements AutoCloseable {
+    static final int COUNT = 3;
+
+    private final Path directory = Files.createTempDirectory("tidemark-inventory");
+    private final Map<Integer, Process> processes = new ConcurrentHashMap<>();
+    private final String coordination;
+
+    /** A paused process would not notice that its parent has ended. */
+    private final Thread onExit = new Thread(this::killAll);
+
+    HostProcesses() throws IOException {
+        int port = freePorts(3 * COUNT);
+        coordination = "zk+embedded://127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d/shop".formatted(port, port + 3, port + 6);
+        Runtime.getRuntime().addShutdownHook(onExit);
+    }
+
+    /** Searches below the ports that the system gives to outgoing connections. */
+    private static int freePorts(int count) throws IOException {
+        for (int attempt = 0; attempt < 100; attempt++) {
+            int first = ThreadLocalRandom.current().nextInt(32_000, 32_750);
+            if (IntStream.range(first, first + count).allMatch(HostProcesses::isFree)) {
+                return first;
+            }
+        }
+        throw new IOException("no free ports from 32000 to 32750: count=" + count);
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException taken) {
+            return false;
+        }
+    }
+
+    void start(int id) throws IOException {
+        ProcessBuilder host = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED",
+                "-Xmx128m",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Dlogback.configurationFile=logback.xml",
+                "-cp",
+                System.getProperty("java.class.path"),
+                InventoryHost.class.getName(),
+                Integer.toString(id),
+                directory.resolve("host-" + id).toString(),
+                coordination);
+        processes.put(id, host.redirectError(ProcessBuilder.Redirect.INHERIT).start());
+    }
+
+    /** Returns a host's reply, or empty if the call failed or the host is down. Waits while it starts or is paused. */
+    Optional<String> call(int id, String request) {
+        Process host = process(id);
+        synchronized (host.outputWriter(StandardCharsets.UTF_8)) {
+            try {
+                host.outputWriter(StandardCharsets.UTF_8).append(request).append('\n').flush();
+                return Optional.ofNullable(host.inputReader(StandardCharsets.UTF_8).readLine())
+                        .filter(reply -> !reply.equals(InventoryHost.FAILED));
+            } catch (IOException down) {
+                return Optional.empty();
+            }
+        }
+    }
+
+    void kill(int id) {
+        process(id).destroyForcibly().onExit().join();
+    }
+
+    /** Sends {@code STOP} or {@code CONT}. */
+    void signal(int id, String name) throws IOException, InterruptedException {
+        if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + process(id).pid()).start().waitFor() != 0) {
+            throw new IOException("the signal was not sent: host=" + id + ", signal=" + name);
+        }
+    }
+
+    void wipe(int id) throws IOException {
+        ExampleCluster.delete(directory.resolve("host-" + id));
+    }
+
+    private Process process(int id) {
+        return Objects.requireNonNull(processes.get(id), "the host was never started");
+    }
+
+    private void killAll() {
+        processes.keySet().forEach(this::kill);
+        try {
+            ExampleCluster.delete(directory);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        Runtime.getRuntime().removeShutdownHook(onExit);
+        killAll();
+    }
+}
